@@ -1,9 +1,12 @@
 """Tests the default weights of a lab's deadlines."""
+from pathlib import Path
+
 import pytest
 
 from grading.commands.term import editions, publish, weights
 from grading.gradebook.settings import term_settings
-from grading.gradebook.tests.stored_term import StoredTerm
+from grading.gradebook.tests.stored_term import StoredTerm, edition
+from grading.grader.tests.builders import write
 
 SETTINGS = """format = {}
 name = "T"
@@ -43,3 +46,29 @@ def test_manual_points_count_toward_a_default_weight(scratch):
         deadlines = term_settings.read(term.top).deadlines
         shares = [weights.of_deadline(one, term.edition) for one in deadlines]
     assert shares == [0.5, 0.5], "40 + 40 manual points, and 2 x 40 points"
+
+
+def term_with(scratch, settings):
+    write(scratch, "course.toml", settings)
+    return term_settings.read(Path(scratch))
+
+
+def test_deadlines_weigh_the_same_until_their_lab_is_handed_out(scratch):
+    deadlines = term_with(scratch, SETTINGS.format(2)).deadlines
+    assert [weights.of_deadline(one, None) for one in deadlines] == [0.5, 0.5]
+
+
+def test_a_labs_only_deadline_has_all_its_points_and_its_weight(scratch):
+    settings = SETTINGS.format(2).partition("[")[0] + '[lab.1]\ndue = "2020-10-24"\n'
+    (deadline,) = term_with(scratch, settings).deadlines
+    assert weights.maximum_points(deadline, edition()) == 120
+    assert weights.of_deadline(deadline, edition(0, 0)) == 1
+
+
+def test_an_old_term_is_warned_only_of_parts_with_a_default_weight(scratch):
+    settings = SETTINGS.format(1) + 'weight = 2\n[lab.2]\ndue = "2020-11-30"\n'
+    term = term_with(scratch, settings)
+    assert [weights.of_deadline(one, None) for one in term.deadlines] == [1, 2, 1]
+    assert "a whole lab: 1-a; " in weights.old_format_warning(term)
+    weighted = settings.replace('parts = ["I"]', 'parts = ["I"]\nweight = 1')
+    assert weights.old_format_warning(term_with(scratch, weighted)) == ""

@@ -1,0 +1,113 @@
+"""Tests which deadlines count in a term's total, and when it may be exported."""
+import pytest
+
+from grading.commands.term import deadline_commands
+from grading.gradebook.exports import lms_import, term_reports, term_table
+from grading.gradebook.ledger.term_ledger import Ledger
+from grading.gradebook.settings import term_settings
+from grading.gradebook.tests.stored_term import CANVAS, StoredTerm
+from grading.support import terminal
+
+
+@pytest.fixture(scope="module")
+def directory(tmp_path_factory):
+    """Ann has 10 of 40 points in 1-a, a day late, and all 40 in 1-b. Bob has none."""
+    with StoredTerm(tmp_path_factory.mktemp("term"), "free_days = 3") as term:
+        rows = "Ann Ames,1,901,s,,,,\nBob Birch,2,902,s,,,,\n"
+        roster = term.write("../list.csv", CANVAS + rows)
+        for deadline, passes in ("1-a", "one"), ("1-b", "one two"):
+            upload = 1, "Ann Ames", 901, "2020-10-25 12:00:00 Z", passes
+            term.run(deadline, term.download([upload]), "--roster", roster)
+    return term.top
+
+
+class Totals:
+    """The term's books, which a test may change before it computes the table."""
+
+    def __init__(self, directory):
+        term = term_settings.read(directory)
+        first = deadline_commands.table_of(term, Ledger(str(directory)))
+        self.inputs = term, first.ledger, first.books, first.weights
+        self.book, self.weights = first.books["1-a"], first.weights
+        self.ann, self.bob = first.rows
+
+    def table(self):
+        return term_table.TermTable(*self.inputs)
+
+    def exported(self, uid):
+        grade = self.table().as_book().grades[uid]
+        return grade.doubt or grade.points
+
+
+@pytest.fixture
+def totals(directory):
+    return Totals(directory)
+
+
+def test_the_total_is_the_weighted_mean_so_far(totals):
+    table = totals.table()
+    ann, bob = table.rows.values()
+    assert table.arithmetic(ann) == (
+        "Ann Ames, total so far: (1 x 10/40 + 2 x 40/40) / 3 = 75 %"
+    )
+    assert term_reports.numbers_of(table, ann) == [10, 40, None, 75, 2]
+    assert (ann.notes, bob.notes[0]) == ([], "lab 1-a: handed in nothing")
+    book = table.as_book()
+    assert [(score.total, score.maximum) for _, score in book.scored] == [(75, 100)]
+    assert book.students_without_work == [bob.person]
+
+
+def test_a_deadline_without_weight_neither_counts_nor_is_awaited(totals):
+    totals.weights |= {"1-a": 0, "1-c": 0}
+    totals.book.lms_conflicts[totals.ann] = "5"
+    assert totals.exported(totals.ann) == 100
+    table = totals.table()
+    assert table.arithmetic(table.rows[totals.ann]).startswith("Ann Ames, total: ")
+    assert term_reports.number_titles(table)[-2] == "percent"
+    totals.weights["1-b"] = 0
+    assert totals.exported(totals.ann) == "no deadline counts"
+
+
+def test_a_total_follows_what_the_lms_shows_for_a_lab(totals):
+    book, ann = totals.book, totals.ann
+    book.lms_late_shares[ann] = 0.1
+    assert totals.exported(ann) == pytest.approx(70)
+    book.lms_late_shares[ann] = None
+    assert totals.exported(ann).endswith(term_table.DEDUCTION_UNKNOWN)
+    book.lms_conflicts[ann] = "Needs Grading"
+    assert totals.exported(ann).endswith(lms_import.UNGRADED_WORK)
+    book.lms_conflicts[totals.bob] = "5"
+    assert 'the roster has "5"' in totals.exported(totals.bob)
+    assert totals.table().as_book().students_without_work == []
+
+
+def test_an_anonymous_participant_has_no_total_over_several_deadlines(totals):
+    table = totals.table()
+    person = table.rows[totals.ann].person
+    person.names, person.keys = set(), set()
+    assert table._row(person).total is None
+    assert totals.ann not in table.as_book().grades
+    del table.books["1-b"]
+    assert table._row(person).total == 25
+
+
+def test_the_terminal_shows_the_table_or_counts_its_totals(totals, monkeypatch):
+    table = totals.table()
+    titles, weights, ann, *_ = term_reports.terminal_text(table).splitlines()
+    assert titles.endswith("free days left")
+    assert weights.split() == ["weight", "1", "2", "3"]
+    assert ann.split()[2:] == ["10", "40", "75", "2"]
+    table.term.late_rules.free_days = 0
+    assert "free days" not in term_reports.terminal_text(table)
+
+    monkeypatch.setattr(terminal, "is_too_long", lambda _: True)
+    assert term_reports.terminal_text(table) == "2 students, 2 of them with a total"
+
+
+def test_the_page_links_to_each_report_that_counts(totals):
+    page = term_reports.html_page(totals.table()).decode()
+    assert 'href="grades/lab1-a/index.html"' in page
+    assert "lab 1-c: not graded yet" in page and "in (" in page
+    assert page.count("/pages/") == 2
+    totals.book.grades[totals.ann].excused = True
+    assert term_reports.html_page(totals.table()).count(b"/pages/") == 1

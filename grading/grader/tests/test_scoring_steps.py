@@ -1,0 +1,396 @@
+"""Tests the steps from findings to points, on made-up runs: which runs of a test count,
+what a check's finding costs, and whether the evidence is complete."""
+import types
+from pathlib import Path
+
+import pytest
+
+from grading.grader.intake.lab_releases import TOP
+from grading.grader.judging import judge, repeats, runs
+from grading.grader.judging.sim_checks import Probe
+from grading.grader.judging.tally import Tally
+from grading.results import evidence, released, results
+from grading.results.account import Account, Entry
+from grading.support import findings
+from grading.support.findings import Price, Step
+
+TABLE = findings.read(Path(TOP, findings.FILE))
+
+# --- which runs count --------------------------------------------------------
+
+
+def decide(story, table=TABLE):
+    """Plays a story such as "graded:waited twin:passed", which must have exactly the
+    runs that are asked for, in their order. Returns the verdict."""
+    steps = [word.split(":") for word in story.split()]
+    attempts = [attempt for attempt, _ in steps]
+    rows = {}
+
+    def decision():
+        decision = repeats.Decision(table, Step.OTHER_TEST, rows, "twin" in attempts)
+        decision.decide(attempts.count("graded"))
+        return decision
+
+    for number, (attempt, finding) in enumerate(steps):
+        run = decision().needed[0]
+        assert run.attempt == attempt
+        rows[run] = {"finding": finding, "number": number}
+    assert not decision().needed
+    return decision().verdict
+
+
+SUSPECT = "graded:waited control:passed"
+
+
+@pytest.mark.parametrize(
+    "story, finding, shown",
+    [
+        ("graded:passed graded:passed graded:passed", "passed", 2),
+        ("graded:passed graded:wrong_answer", "wrong_answer", 1),
+        ("graded:memory_error graded:waited", "memory_error", 0),
+        ("graded:memory_error graded:memory_error", "memory_error", 0),
+        ("graded:memory_error graded:killed", "killed", 1),
+        ("graded:killed graded:wrong_answer", "wrong_answer", 1),
+        ("graded:waited twin:crashed", "waited", 0),
+        ("graded:waited twin:killed control:passed again-1:passed", "passed", 0),
+        ("graded:waited twin:passed control:passed again-1:passed", "passed", 0),
+        ("graded:waited control:waited control-2:passed again-1:passed", "passed", 0),
+        ("graded:waited control:waited control-2:waited", "reference_fails", 0),
+        (f"{SUSPECT} again-1:passed graded:passed", "passed", 0),
+        (f"{SUSPECT} again-1:waited again-2:waited again-3:passed", "passed", 0),
+        (f"{SUSPECT} again-1:waited again-2:crashed again-3:waited", "waited", 0),
+        (f"{SUSPECT} again-1:wrong_answer", "wrong_answer", 2),
+        (f"{SUSPECT} again-1:killed", "killed", 2),
+    ],
+)
+def test_only_the_runs_that_can_decide_a_test_are_made(story, finding, shown):
+    verdict = decide(story)
+    assert (verdict.finding, verdict.run["number"]) == (finding, shown)
+    assert verdict.is_withheld == (finding in ("killed", "reference_fails"))
+
+
+@pytest.mark.parametrize(
+    "repeated, finding",
+    [
+        ("again-1:waited again-2:waited", "waited"),
+        ("again-1:passed again-2:passed", "passed"),
+        ("again-1:passed again-2:waited again-3:waited", "waited"),
+        ("again-1:waited again-2:passed again-3:passed", "passed"),
+        ("again-1:waited again-2:killed", "killed"),
+        ("again-1:passed again-2:killed", "killed"),
+    ],
+)
+def test_in_earlier_releases_most_repeats_decide(repeated, finding):
+    assert decide(f"{SUSPECT} {repeated}", released.table()).finding == finding
+
+
+def test_runs_are_asked_for_together_only_if_all_are_needed():
+    def needed(table, has_twin, **known):
+        rows = {repeats.Run(1, name): {"finding": known[name]} for name in known}
+        decision = repeats.Decision(table, Step.OTHER_TEST, rows, has_twin)
+        decision.decide(1)
+        return [run.attempt for run in decision.needed]
+
+    suspect = dict(graded="waited", control="passed")
+    assert needed(TABLE, True, graded="waited") == ["twin"]
+    assert needed(TABLE, False, **suspect) == ["again-1"]
+    assert needed(released.table(), False, **suspect) == ["again-1", "again-2"]
+
+
+def test_each_repeat_has_another_seed_and_only_the_first_is_slower():
+    attempts = ["graded", "control", "control-2", "again-1", "again-2", "again-3"]
+
+    def offsets(table):
+        return [repeats.seed_offset(table, attempt) for attempt in attempts]
+
+    def factors(table):
+        return [repeats.time_factor(table, attempt, 2) for attempt in attempts]
+
+    assert offsets(TABLE) == [0, 0, 0, 2520, 5040, 7560]
+    assert factors(TABLE) == [2, 6, 6, 6, 1, 1]
+    assert offsets(released.table()) == [0] * 6
+    assert factors(released.table()) == [2] * 6
+
+
+# --- what a part can lose ----------------------------------------------------
+
+
+def account(*points, failed=(), cap=75, is_capped=False):
+    """The tests are called "a", "b" and so on. Only "a" is a safety test."""
+    entries = [
+        Entry(name, name == "a", worth, name in failed, 0 if name in failed else worth)
+        for name, worth in zip("abc", points)
+    ]
+    return Account(entries, cap, is_capped)
+
+
+@pytest.mark.parametrize(
+    "part, price, payer",
+    [
+        (account(10, 1, 1), Price.NOT_FULL, "b"),
+        (account(10, 1, 1), Price.CHEAPEST, "a"),
+        (account(10, 1, 1, failed="b"), Price.CHEAPEST, "a"),
+        (account(10, 1, 1, failed="a"), Price.CHEAPEST, None),
+        (account(10, 1, 1, failed="c"), Price.NOT_FULL, None),
+        (account(10, 1, 1), Price.STOP, None),
+        (account(), Price.NOT_FULL, None),
+        # A cap replaces the deduction if it costs at least as much.
+        (account(3, 1), Price.NOT_FULL | Price.CAP, None),
+        (account(3, 1, is_capped=True), Price.NOT_FULL, None),
+        (account(3, 2), Price.NOT_FULL | Price.CAP, "b"),
+        (account(3, 1, cap=None), Price.NOT_FULL | Price.CAP, "b"),
+    ],
+)
+def test_the_cheapest_test_pays_unless_the_part_has_lost_as_much(part, price, payer):
+    entry = part.payer(price)
+    assert (entry and entry.title) == payer
+
+
+@pytest.mark.parametrize(
+    "part, price",
+    [
+        (account(3, 1), Price.TEST),
+        (account(3, 2), Price.CAP),
+        (account(9, 2, 2, failed="c"), Price.CAP),
+        (account(9, 2, failed="b"), Price.FREE),
+        (account(9), Price.FREE),
+    ],
+)
+def test_a_failed_twin_costs_its_test_or_the_cap_whichever_is_less(part, price):
+    assert part.price_of_twin("b") == price
+
+
+@pytest.mark.parametrize(
+    "part, price, can_lose",
+    [
+        (account(0.5, 3, failed="b"), Price.TEST, True),
+        (account(3, failed="a"), Price.TEST, False),
+        (account(4, 1, failed="b"), Price.CAP, True),
+        (account(4, 1, failed="b"), Price.NOT_FULL, False),
+        (account(3, 1, failed="b"), Price.CAP, False),
+        (account(4, 1, is_capped=True), Price.CAP, False),
+        (account(4, 1), Price.NOT_FULL, True),
+    ],
+)
+def test_a_check_matters_only_if_it_can_cost_points(part, price, can_lose):
+    assert part.can_lose(price) == can_lose
+
+
+# --- what a check's finding costs --------------------------------------------
+
+
+def a_test(name, points=0, part="A"):
+    kind = "safety" if name == "large" else "progress"
+    about = dict(suite="kv", name=name, part=part, points=points, kind=kind)
+    return runs.Test(about | dict(claim="", section="", wrong_answer_cap=75))
+
+
+def a_tally(is_adjusted=False, table=TABLE, **outcomes):
+    """Part A has 12 points. All tests have passed, except as `outcomes` says."""
+    tests = [a_test("large", 9), a_test("medium", 2), a_test("small", 1)]
+    tests.append(a_test("other", 0.5, part="B"))
+    work = types.SimpleNamespace(
+        tests=tests,
+        prices=table,
+        checked=judge.Checked(),
+        rows={test.title: {} for test in tests},
+        outcomes={
+            test.title: outcomes.get(test.name, judge.Outcome("pass")) for test in tests
+        },
+    )
+    return Tally(work, is_adjusted)
+
+
+def probe(step, twin="none", part="A"):
+    return Probe(step, a_test("simulated", part=part), f"kv: {twin}")
+
+
+def a_row(finding):
+    return dict(finding=finding, message="m", block="", again="make it", attempt="sim")
+
+
+def failed_tests(tally):
+    outcomes = tally.work.outcomes
+    return [
+        test.name for test in tally.work.tests if outcomes[test.title].word != "pass"
+    ]
+
+
+@pytest.mark.parametrize(
+    "step, twin, finding, failed, caps, goes_on",
+    [
+        (Step.SEEDS, "medium", "passed", [], 0, True),
+        (Step.SEEDS, "medium", "waited", ["medium"], 0, True),
+        (Step.SEEDS, "large", "waited", [], 1, False),
+        (Step.SEEDS, "medium", "wrong_answer", [], 1, False),
+        (Step.SEEDS, "none", "waited", ["small"], 0, True),
+        (Step.SEARCH, "medium", "waited", ["small"], 0, True),
+        (Step.MEMORY, "medium", "memory_error", ["small"], 0, False),
+        (Step.SEARCH, "none", "waived", [], 0, False),
+    ],
+)
+def test_a_check_costs_its_price(step, twin, finding, failed, caps, goes_on):
+    tally = a_tally()
+    tally.charge(probe(step, twin), a_row(finding))
+    assert (failed_tests(tally), len(tally.checked.caps)) == (failed, caps)
+    assert tally.needs(probe(step, "large")) == goes_on
+    assert tally.needs(probe(step, "other", part="B"))
+    assert tally.checked.free == []
+
+
+def test_a_check_that_has_judged_a_part_is_not_recorded_as_left_out():
+    tally = a_tally()
+    tally.charge(probe(Step.SEEDS, "medium"), a_row("waited"))
+    assert tally.checked.omitted == []
+    assert tally.work.outcomes["kv: medium"].run["points"] == 2
+
+
+@pytest.mark.parametrize("twin", ["small", "none"])
+def test_an_old_memory_check_costs_only_a_test_that_has_passed(twin):
+    tally = a_tally(table=released.table(), small=judge.Outcome("fail"))
+    tally.charge(probe(Step.MEMORY, twin), a_row("memory_error"))
+    assert tally.checked.notes == []
+
+
+def test_a_test_that_pays_for_a_check_shows_the_checks_run():
+    tally = a_tally(table=released.table())
+    tally.charge(probe(Step.SEARCH), a_row("failed_check"))
+    outcome = tally.work.outcomes["kv: large"]
+    assert (outcome.word, outcome.is_unsafe) == ("fail", True)
+    assert tally.work.rows["kv: large"] == {repeats.Run(1, "sim"): outcome.run}
+    assert "again  make it" in outcome.run["block"]
+    assert 'costs the test "kv: large"' in tally.checked.notes[0]
+
+
+def test_a_failure_that_costs_nothing_is_reported():
+    tally = a_tally(small=judge.Outcome("fail"))
+    tally.charge(probe(Step.SEEDS, "small"), a_row("waited"))
+    assert failed_tests(tally) == ["small"]
+    assert [failure["test"] for failure in tally.checked.free] == ["kv: simulated"]
+
+
+def test_only_passed_tests_are_checked_for_memory_errors():
+    tally = a_tally(small=judge.Outcome("fail"))
+    assert not tally.needs(probe(Step.MEMORY, "small"))
+    assert tally.needs(probe(Step.SEEDS, "small"))
+
+
+@pytest.mark.parametrize(
+    "outcomes",
+    [
+        {"large": judge.Outcome("fail")},
+        {"small": judge.Outcome("fail", cap="a wrong answer")},
+    ],
+)
+def test_a_part_at_its_cap_is_checked_only_if_overrides_may_raise_it(outcomes):
+    assert a_tally(is_adjusted=True, **outcomes).needs(probe(Step.SEARCH))
+    tally = a_tally(**outcomes)
+    assert not tally.needs(probe(Step.SEARCH))
+    (omission,) = tally.checked.omitted
+    assert (omission["finding"], omission["withholds"]) == ("not_run", True)
+
+
+def test_a_spoiled_check_is_recorded_and_ends_the_parts_other_checks():
+    tally = a_tally()
+    tally.charge(probe(Step.SEARCH), a_row("waived"))
+    tally.charge(probe(Step.SEARCH), a_row("waived"))
+    assert tally.needs(probe(Step.SEEDS))
+    tally.charge(probe(Step.SEARCH), a_row("reference_fails"))
+    assert not tally.needs(probe(Step.SEEDS))
+    assert [
+        (omission["step"], omission["finding"], omission["withholds"])
+        for omission in tally.checked.omitted
+    ] == [
+        ("SEARCH", "waived", False),
+        ("SEARCH", "reference_fails", True),
+        ("SEEDS", "not_run", True),
+    ]
+    assert tally.checked.unchecked == ["m"]
+
+
+# --- whether the evidence is complete ----------------------------------------
+
+
+def a_result(large="pass", small="pass", **fields):
+    tests = [results.Test("kv", "large", "A", 11), results.Test("kv", "small", "A", 1)]
+    tests.append(results.Test("kv", "other", "B", 100))
+    outcomes = {
+        test.title: results.Outcome(word)
+        for test, word in zip(tests, (large, small, "pass"))
+    }
+    fields |= dict(parts=["A", "B"], tests=tests, outcomes=outcomes)
+    return results.Result("ann", wrong_answer_cap=75, **fields)
+
+
+def omission(finding, step="SEARCH", withholds=True, at_stake=("NOT_FULL", "CAP")):
+    return results.Omission(step, "A", finding, "it broke", withholds, list(at_stake))
+
+
+def reasons(result, set_points=None):
+    return [gap.why for gap in evidence.gaps(result, set_points)]
+
+
+def test_a_check_that_was_left_out_is_missed_once_overrides_raise_the_part():
+    omitted = [omission("not_run"), omission("not_run", "SEEDS")]
+    result = a_result(large="fail", omitted=omitted)
+    assert reasons(result) == []
+    assert reasons(result, {"kv: large": 8}) == []
+    assert reasons(result, {"kv: large": 9}) == [evidence.RAISED]
+
+
+def test_a_check_is_not_missed_in_a_part_without_points():
+    result = a_result("fail", "fail", omitted=[omission("killed", at_stake=["TEST"])])
+    assert reasons(result) == []
+
+
+def test_a_check_is_not_missed_in_a_part_that_is_capped():
+    wrong = [results.WrongAnswer("A", "kv: small")]
+    result = a_result(small="fail", wrong_answers=wrong, omitted=[omission("not_run")])
+    assert reasons(result) == []
+    assert reasons(result, {"kv: small": 1}) == [evidence.RAISED]
+
+
+@pytest.mark.parametrize("step, option", [("SEARCH", "search"), ("MEMORY", "memory")])
+def test_a_spoiled_check_names_the_option_that_waives_it(step, option):
+    result = a_result(small="infrastructure", omitted=[omission("killed", step)])
+    of_test, of_check = reasons(result)
+    assert of_test == evidence.UNJUDGED
+    assert of_check.endswith(f"--{option} none")
+    assert reasons(a_result(omitted=[omission("waived", step, withholds=False)])) == []
+
+
+def test_an_old_check_is_missed_only_if_a_safety_test_could_pay_for_it():
+    result = a_result(omitted=[omission("killed", at_stake=["CHEAPEST"])])
+    assert reasons(result) == []
+    result.tests[0].kind = "safety"
+    assert len(reasons(result)) == 1
+
+
+def test_points_that_are_lost_in_another_release_are_not_final():
+    installed, upgraded = results.INSTALLED, results.UPGRADED
+    later = list(results.LATER)[:1]
+    wrong = [results.WrongAnswer("A", "kv sim: search")]
+    assert reasons(a_result(substitute=installed)) == []
+    assert reasons(a_result("fail", substitute=installed)) == [evidence.NEEDS_RELEASE]
+    assert reasons(a_result("fail", substitute=installed), {"kv: large": 0}) == []
+    capped = a_result(substitute=installed, wrong_answers=wrong)
+    assert evidence.gaps(capped) == [evidence.Gap(evidence.NEEDS_RELEASE, "A")]
+    assert reasons(a_result("fail", substitute=upgraded)) == []
+    assert reasons(a_result("fail", missing=later)) == []
+    misfit = a_result("fail", substitute=upgraded, missing=later)
+    assert reasons(misfit) == [evidence.NEEDS_UPDATE]
+    unbuilt = a_result("not run", "not run", substitute=upgraded)
+    unbuilt.outcomes["kv: other"].word = "not run"
+    assert reasons(unbuilt) == [evidence.NEEDS_UPDATE] * 3
+
+
+@pytest.mark.parametrize(
+    "fields, reason",
+    [
+        ({"has_obstacle": True}, evidence.OBSTACLE),
+        ({"hidden_log": "error"}, evidence.HIDDEN_TEST),
+    ],
+    ids=["obstacle", "hidden"],
+)
+def test_an_unjudged_test_gets_the_remedy_for_its_cause(fields, reason):
+    assert reasons(a_result("infrastructure", **fields)) == [reason]
