@@ -22,6 +22,13 @@ NAMED_DECLARATION = re.compile(r"`((?:struct |enum )?\w+)`")
 TYPE = re.compile(r"(?m)^((?:struct|enum) \w+) \{")
 PROTO_TYPE = re.compile(r"(?m)^(?:message|enum|service) (\w+) \{")
 CONSTANT = re.compile(r"(?m)^    ([A-Z][A-Z0-9_]+)\b")
+PACKAGE = re.compile(r"(?m)^package (\w+);")
+HOW_TO_READ = (
+    "In C, a message `Ask` of the package `pb` is `Pb__Ask`, and starts as "
+    "`PB__ASK__INIT`. Its `bytes` fields have `.data` and `.len`. A value `OK` of an "
+    "enum `Status` is `PB__STATUS__OK`. Codes such as A1 name rules that the "
+    "assignment states in words."
+)
 LIBRARIES = ("common/kv/", "common/clerks/", "common/rpc/")  # the highest layer first
 
 
@@ -148,12 +155,16 @@ def link(page_path: str, header: str) -> str:
     return f"[{header}]({os.path.relpath(header, os.path.dirname(page_path))})"
 
 
-def excerpts(page_path: str, declarations: list[Declaration]) -> Iterator[str]:
+def excerpts(
+    page_path: str, declarations: list[Declaration], files: Mapping[str, bytes]
+) -> Iterator[str]:
     """Yields a link and a block of code for each header of these declarations."""
     for header in dict.fromkeys(each.header for each in declarations):
         language = "c" if header.endswith(".h") else "proto"
         code = "\n\n".join(each.text for each in declarations if each.header == header)
-        yield f"{link(page_path, header)}:"
+        package = PACKAGE.search(files[header].decode())
+        in_package = f", package `{package[1]}`" if package else ""
+        yield f"{link(page_path, header)}{in_package}:"
         yield f"```{language}\n{code}\n```"
 
 
@@ -168,14 +179,14 @@ def page(
     does not repeat them."""
     assignment = files.get(f"{os.path.dirname(path)}/assignment.md", b"").decode()
     known = index([header for header in headers if header not in written], files)
-    paragraphs = [f"# Lab {name}: declarations"]
+    paragraphs = [f"# Lab {name}: declarations", HOW_TO_READ]
     shown: set[Declaration] = set()
     for title, text in STEP.findall(assignment):
         named = [known[n] for n in NAMED_DECLARATION.findall(text) if n in known]
         new = [each for each in dict.fromkeys(named) if each not in shown]
         shown.update(new)
         if new:
-            paragraphs += [f"## {title}", *excerpts(path, new)]
+            paragraphs += [f"## {title}", *excerpts(path, new, files)]
     paragraphs += [
         "## Whole headers",
         "For look-up, if your design needs more than the steps name.",

@@ -75,7 +75,7 @@ bool views_acknowledged(const struct views *v);
 struct views_server {
     struct node_name name;
     int missed; // ticks since its last ping; VIEWS_DEAD_TICKS if dead
-    bool empty; // see above
+    bool empty; // it has pinged 0 as a member of this view
 };
 bool views_server(const struct views *v, size_t i, struct views_server *out);
 

@@ -31,7 +31,7 @@ int64_t message_timeout_ms(const struct paxos *p, unsigned failures,
 
 // Sends a "Prepare" or an "Accept" to all other peers at once. Calls `each` in
 // this thread when p->others[i] replies or times out, until `each` returns
-// false. `bytes` is as above. Do not hold the lock.
+// false. `bytes` is as for message_timeout_ms. Do not hold the lock.
 void message_gather(struct paxos *p, const char *method,
                     const struct message *m, size_t bytes, int64_t deadline_ms,
                     bool (*each)(void *arg, size_t i,

@@ -145,7 +145,8 @@ int b_check(void);
 def test_the_page_shows_each_declaration_at_the_first_step_that_names_it():
     files = {
         "common/b.h": HEADER,
-        "lab1-a/api.proto": b"// Asks.\nmessage Ask {\n}\n\nmessage Other {\n}\n",
+        "lab1-a/api.proto": b"package pb;\n\n"
+        b"// Asks.\nmessage Ask {\n}\n\nmessage Other {\n}\n",
         "lab1-a/peer.proto": b"message Yours {\n}\n",
         "lab1-a/assignment.md": b"Ignore `b_idle`.\n"
         b"### Step 1: one\n#### 1.1 Rule\n`b_count`, `B_MAX`, `Yours`, `unknown`\n"
@@ -162,5 +163,6 @@ def test_the_page_shows_each_declaration_at_the_first_step_that_names_it():
         "Step 3: three\n\n[common/b.h](../common/b.h):\n\n```c\n"
         "struct b {\n    int first;\n\n    // Guarded by the lock.\n"
         "    int second;\n};\n\nint b_check(void);\n```\n\n"
-        "[lab1-a/api.proto](api.proto):\n\n```proto\n// Asks.\nmessage Ask {\n}\n```\n",
+        "[lab1-a/api.proto](api.proto), package `pb`:\n\n"
+        "```proto\n// Asks.\nmessage Ask {\n}\n```\n",
     ]
