@@ -9,6 +9,13 @@
 
 It copies the student's files over the handout, runs `make test`, and scores the outcome
 with the grader's own code. Only the handout's tests run, so the points are not final.
+
+The final grading also runs the *searches*, which try combinations of faults in the
+simulator, and the *published seeds*, which are fixed random runs that students can
+repeat.
+
+A *finding* says how one run of a test ended, such as "wrong answer". The table `prices`
+says what each finding costs, such as the test's points.
 """
 import os
 import subprocess
@@ -40,25 +47,34 @@ NOT_FINAL = (
 
 
 class HandoutLab(Lab):
-    """A lab as the MANIFEST of its handout describes it."""
+    """A lab as the MANIFEST of its handout describes it.
+
+    Each line of that file is a keyword and its values, for example:
+
+        lab 3                      the lab's number
+        log raft                   its variant, if it has one
+        submit DIR/a.c DIR/b.c     the files that students write and hand in
+        new DIR                    where students may add files
+        owned CHECKSUM DIR/a.c     a file that students may edit
+        locked CHECKSUM Makefile   a file that they must not edit
+    """
 
     def __init__(self, root: str) -> None:
         # Lab.__init__ needs the whole course, which Gradescope does not have.
         self.root, self.release = root, ""
-        # A line of the MANIFEST is a keyword and its values, such as "lab 2".
         lines = [line.split() for line in self.read("MANIFEST").decode().splitlines()]
         manifest = {words[0]: words[1:] for words in lines}
         self.number = manifest["lab"][0]
-        self.home = manifest["new"][0]  # where students may add files
+        self.home = manifest["new"][0]
         self.course_version = " ".join(manifest.get("version", []))
         self.name = "-".join(manifest["lab"] + manifest.get("log", []))  # "3-raft"
         self.folder = self.home.split("/")[0]
-        # The files that students write, and the other files of the handout.
+        # `owned` has the files to hand in, and `given` the handout's other files.
         self.owned = {path: self.read(path) for path in manifest["submit"]}
         all_paths = {words[2] for words in lines if words[0] in ("locked", "owned")}
         self.given = all_paths - set(self.owned)
-        self.unshipped = set()
-        self.features = features.of(TOP)  # packed with the handout
+        self.unshipped = set()  # the sources that the handout omits; unknown here
+        self.features = features.of(TOP)  # what this release's harness supports
 
 
 def to_run_record(row: Record, work_dir: str, prices: findings.Table) -> Record:
@@ -71,8 +87,8 @@ def to_run_record(row: Record, work_dir: str, prices: findings.Table) -> Record:
         **row,
         "test": f"{row['suite']}: {row['name']}",
         "finding": finding_of(row, prices, released.of_test),
-        "attempt": "graded",
-        "block": failure_text,
+        "attempt": "graded",  # a test's first run, and not the repetition of a failure
+        "block": failure_text,  # what the harness printed about the failure
     }
 
 
@@ -81,8 +97,11 @@ def outcome_of(test: Test, runs: list[Record], prices: findings.Table) -> Outcom
     `make test`, a failure counts without being repeated."""
     verdict = Verdict(run=runs[-1] if runs else None)
     for run in runs:
-        verdict.charge(prices.price(run["finding"], test.step), run["finding"], run)
-    if not verdict.price and len(runs) < test.repetitions:
+        finding = run["finding"]
+        cost = prices.price(finding, test.step)
+        verdict.charge(cost, finding, run)  # adds the cost, and keeps the worst run
+    has_failed = bool(verdict.price)
+    if not has_failed and len(runs) < test.repetitions:
         return Outcome("not run")
     return judge.outcome_of(verdict, prices)
 
@@ -93,7 +112,9 @@ def runs_of(
     """Returns a test's runs. If the build has found forbidden code, the runs of a unit
     test are marked as invalid, since that code could have forged their results."""
     test_runs = [run for run in runs if run["test"] == test.title]
-    if forbidden_code is not None and not trees.starts_nodes(test.program):
+    # Other tests start the student's code as separate processes, called nodes.
+    is_unit_test = not trees.starts_nodes(test.program)
+    if forbidden_code is not None and is_unit_test:
         for run in test_runs:
             run.update(ruled_out(forbidden_code))
     return test_runs
@@ -129,7 +150,8 @@ def results_json(
         )
         for title, test in tests.items()
     }
-    run_count = sum(outcome.word != "not run" for outcome in graded.outcomes.values())
+    statuses = [outcome.word for outcome in graded.outcomes.values()]
+    run_count = sum(status != "not run" for status in statuses)
     if run_count < len(tests):
         submission.notes.insert(
             0, submission.rejected or f"{run_count} of {len(tests)} tests ran"
@@ -143,7 +165,7 @@ def install_submission(autograder_dir: str) -> Submission:
     """Copies the student's files over the handout, and returns the submission."""
     lab = HandoutLab(f"{autograder_dir}/work")
     submission = Submission("submission", f"{autograder_dir}/submission", lab)
-    workbench.lay(submission.files, f"{autograder_dir}/work")
+    workbench.lay(submission.files, f"{autograder_dir}/work")  # writes the files
     return submission
 
 

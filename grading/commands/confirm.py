@@ -9,6 +9,10 @@ two kinds of doubts:
   has. Confirming says to ignore it.
 
 The confirmation is stored in the journal, the grading directory's log of events.
+
+A doubt of the first kind has `new_bases`: for each stale decision, the state of the
+work that it holds for once it is confirmed. One of the second kind has `evidence`: the
+ids of the facts to ignore. A Book has the deadline's grades, by each student's uid.
 """
 from grading.commands import report
 from grading.gradebook.ledger import decision_history, student_names
@@ -53,8 +57,8 @@ def add_to_journal(book: Book, doubts: list[Doubt]) -> None:
         new_bases.update(doubt.new_bases)
         dismissed_evidence.update(doubt.evidence)
     journal = book.received_attempts.journal
-    decision_history.record(journal, book.history)
-    stored_bases = decision_history.changed_facts({}, new_bases)
+    decision_history.record(journal, book.history)  # first, what was shown so far
+    stored_bases = decision_history.changed_facts(old={}, new=new_bases)  # as JSON
     journal.add(DoubtsConfirmed(stored_bases, sorted(dismissed_evidence)))
 
 

@@ -66,7 +66,7 @@ def run_export(
 def prepare_directory(directory: str, args: argparse.Namespace) -> None:
     """Hides the directory from students' code, and converts any files that the first
     release wrote. Raises Fatal if the command needs results, and there are none."""
-    solutions.private.append(directory)
+    solutions.private.append(directory)  # the sandbox hides the paths in this list
     if args.action != "grade" and not os.path.exists(directory):
         raise Fatal(f"{directory} does not exist: grade the lab first")
     if not is_dry_run(args):
@@ -79,7 +79,7 @@ def run_replay(args: argparse.Namespace, term_lab: Lab | None) -> int:
     solutions.private.append(directory)  # hides it from students' code
     with grading_dir.lock_for_grading(directory):
         results_v1.convert(directory)
-        sandbox = Sandbox(not args.no_sandbox)
+        sandbox = Sandbox(wanted=not args.no_sandbox)
         return replay.replay(
             directory, args.student, args.test, sandbox, scheduler.PROCESSORS, term_lab
         )
@@ -88,7 +88,7 @@ def run_replay(args: argparse.Namespace, term_lab: Lab | None) -> int:
 def run(args: argparse.Namespace, releases: Releases | None = None) -> int:
     """Runs a command, and returns its exit status. `releases` supplies the lab as the
     term has handed it out, and is None outside a term."""
-    term_lab = releases.here if releases else None
+    term_lab = releases.here if releases else None  # the lab that grades by default
     if args.action == "replay":
         return run_replay(args, term_lab)
     directory = args.out or grading_dir.default_for(
@@ -124,6 +124,7 @@ def run_in_directory(
         )
     inputs = CommandInputs(args.roster, directory, args.action)
     if args.action == "report":
+        # Computes the grades again, and rewrites the reports.
         book = report.again(directory, args.lab, inputs, args.reveal)
         report.show_changed(book)
         return 0

@@ -10,6 +10,10 @@ does before grading (reference_check.py). The output has a row for each guard an
 
     no network                         yes
     memory is limited                  NO
+
+The sandbox's *level* says how well it separates the servers and clients of a test, its
+*nodes*. At level "node", each node has its own sandbox; at level "user", also its own
+user.
 """
 import enum
 import os
@@ -31,6 +35,9 @@ PROBE_LIMIT_S = 20  # a probe's time limit
 SHORT_LIMIT_S = 0.5  # the time limit of the probe that must be killed
 FORKS_MAX = 200  # the processes that a probe tries to start
 PROCESS_LIMIT = 50  # a probe's process limit; low, so that the probe is quick
+# Multiplies the checks' time limits as much as a grading can: tests share the
+# processors, and the machine may be slow.
+TIME_FACTOR = conditions.SHARED * conditions.SLOWEST
 
 # Prints how many processes it could start.
 FORK_PROBE = f"""
@@ -85,6 +92,7 @@ class Guard(NamedTuple):
     name: str
     holds: Callable[[Sandbox], bool]
     hint: str = ""
+    is_optional: bool = False  # only the sandbox's higher levels have it
 
 
 def run_probe(
@@ -200,8 +208,16 @@ GUARDS = (
         lambda sandbox: run_probe(sandbox, "sleep", "60", seconds=SHORT_LIMIT_S)
         is None,
     ),
-    Guard("each node has a sandbox", lambda sandbox: sandbox.guards_nodes),
-    Guard("each node has a user", lambda sandbox: sandbox.level == "user"),
+    Guard(
+        "each node has a sandbox",
+        lambda sandbox: sandbox.guards_nodes,
+        is_optional=True,
+    ),
+    Guard(
+        "each node has a user",
+        lambda sandbox: sandbox.level == "user",
+        is_optional=True,
+    ),
 )
 
 
@@ -240,10 +256,8 @@ def try_checks(sandbox: Sandbox, lab: Lab, scratch: str) -> int:
     tests = runs.list_tests(course)
     failed = 0
     for check in (kind(course, tests) for kind in CHECKS.values()):
-        if check.is_there():
-            failure = reference_check.run(
-                check, sandbox, scratch, conditions.SHARED * conditions.SLOWEST, seed=1
-            )
+        if check.is_there():  # the lab has this check
+            failure = reference_check.run(check, sandbox, scratch, TIME_FACTOR, seed=1)
             print_row(row_of_check(f"passes --{check.name}", failure))
             if failure is not None:
                 failed += 1
@@ -264,6 +278,7 @@ def run_doctor(
         if term_lab:
             labs = [term_lab]
         else:
+            # All variants of the lab, in the requested release or the installed one.
             labs = list(releases.assignments(releases.option or releases.here))
         for lab in labs:
             problem_count += try_checks(sandbox, lab, scratch)
@@ -289,8 +304,7 @@ def try_guards() -> tuple[Sandbox, int]:
     for guard in GUARDS:
         row = try_guard(guard, sandbox)
         print_row(row)
-        is_optional = row.name.startswith("each node")  # only higher levels have it
-        if row.answer is not Answer.YES and not is_optional:
+        if row.answer is not Answer.YES and not guard.is_optional:
             missing += 1
     print(f"level: {sandbox.level}, {sandbox.about}")
     if sandbox.falls_back:

@@ -68,8 +68,9 @@ def describe_download(
     """Returns the journal's event for a download. `paths` are the files and directories
     that the command line names."""
     by_label = {label_of(submission): submission for submission in submissions}
-    graded_at = submissions[0].seen[0]  # the same for all submissions of a download
-    download = DownloadReceived(lab, sorted(by_label), graded_at)
+    # When the grader read the download; it is the same for all submissions.
+    read_at, _ = submissions[0].seen
+    download = DownloadReceived(lab, labels=sorted(by_label), seen=read_at)
     download.paths = [os.path.realpath(path) for path in paths]
     upload_times_in = functools.cache(moodle_upload_times)
     for label, submission in by_label.items():

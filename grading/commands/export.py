@@ -90,7 +90,7 @@ def names_without_upload_time(book: Book) -> list[str]:
     if not book.rules.penalizes_lateness:
         return []
     return [
-        result.shown
+        result.shown  # the student's name for display
         for result, score in book.scored
         if book.counted_attempt(result).days_late is None
         and not doubts.why_not_final(book, result, score)
@@ -103,7 +103,8 @@ def withheld_lines(book: Book) -> list[str]:
     for result, score in book.scored:
         doubt = doubts.why_not_final(book, result, score)
         if doubt:
-            lines.append(f"{result.shown} has no final points: {doubt}")
+            student_name = result.shown
+            lines.append(f"{student_name} has no final points: {doubt}")
     return lines
 
 
@@ -112,9 +113,11 @@ def remarks_after_export(book: Book, format_name: str) -> list[str]:
     or may be late."""
     lines = []
     if format_name in LMS_FORMATS:
+        # `lms_conflicts` has the roster's cells that contradict our grades.
         awaiting_grading = [
             uid for uid, cell in book.lms_conflicts.items() if is_ungraded_attempt(cell)
         ]
+        # Each of these facts, such as "excused: Ann", is printed only the first time.
         facts = class_remarks.facts_about_students(book, awaiting_grading)
         lines += shown_grades.take_new_facts(book.directory, "students", facts)
         lines += class_remarks.roster_warnings(book)

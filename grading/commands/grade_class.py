@@ -11,6 +11,10 @@ Grading.grade() shows the steps. In short:
 
 An attempt is one upload of a student. With --dry-run, preview() only shows what would
 be graded.
+
+`lab` is one release of the lab, and `releases.here` is the one that grades by default.
+A trees.Course has the built source trees of such a release. A *batch* is the share of
+the class that one machine grades (merge.py).
 """
 import argparse
 import collections
@@ -116,6 +120,7 @@ class Grading:
         )
 
         self.inputs = CommandInputs(args.roster, directory, "grade")
+        # Sets the global pattern and ids with which file names are parsed.
         submission_names.describe(args.names, known_ids(self.class_dir, args.roster))
         self.submissions = submissions or intake.collect(
             args.submissions, self.releases.choose
@@ -123,13 +128,14 @@ class Grading:
         # The lab in the installed course, or as the term has handed it out.
         lab = self.releases.here
         regrade.refuse_wrong_lab(lab, self.submissions)
+        # An unreadable upload keeps the hash that an earlier release stored for it.
         regrade.restore_legacy_hashes(self.class_dir, lab.number, self.submissions)
         # Cached, since finding earlier attempts unpacks them.
         self._earlier_attempts = functools.cache(
             functools.partial(earlier_attempts, self.class_dir, lab.number)
         )
         if not submissions:  # a correction has no download
-            self.describe_download()
+            self.add_download_to_inputs()
 
         # For each check, the hashes of the selected submissions, so that identical
         # submissions get the same points.
@@ -144,9 +150,10 @@ class Grading:
                 submission.lab = lab
         self.courses: dict[str, trees.Course] = {}  # by the lab's version
         self._tests: dict[str, list[runs.Test] | Fatal] = {}  # by the lab's version
-        self.overridden_hashes: set[str] = set()  # see hashes_with_test_overrides()
+        # The hashes of the attempts in which the instructor has set a test's points.
+        self.overridden_hashes: set[str] = set()
 
-    def describe_download(self) -> None:
+    def add_download_to_inputs(self) -> None:
         """Adds the download, with all of its attempts, to the command's inputs."""
         self.warn_of_unreadable_download()
         download = download_record.describe_download(
@@ -197,7 +204,8 @@ class Grading:
 
     def parse_parts(self, option: str) -> list[str]:
         """Parses --parts; an empty list means all parts."""
-        known = [*self.releases.here.parts, *self.releases.here.others]
+        lab = self.releases.here
+        known = [*lab.parts, *lab.others]  # `others` are the parts of its other forms
         parts = [] if option == "all" else option.split(",")
         for part in parts:
             if part not in known:
@@ -251,7 +259,7 @@ class Grading:
         for submission in self.submissions:
             if submission.rejected is not None:
                 continue
-            if submission.substitute == INSTALLED:
+            if submission.substitute == INSTALLED:  # in place of the handout's release
                 counts[submission.release_why] += 1
             elif submission.lab.root != default_lab.root:
                 counts[
@@ -307,7 +315,7 @@ class Grading:
                     raise
                 print(f"{clean(submission.student)}: {why}", flush=True)
                 submission.rejected = f"{submission.release_why}, which cannot be built"
-                submission.has_obstacle = True
+                submission.has_obstacle = True  # it is not the student's fault
                 submission.lab = self.releases.here
 
     def checker(self, stored_runs: runs.Runs) -> Checker:
@@ -360,7 +368,7 @@ class Grading:
         with grading_dir.lock_for_writing(directory):
             ledger = Ledger(directory, inputs)
             refuse_worksheet_of_another_deadline(ledger)
-            report.keep(ledger)  # saves both
+            report.keep(ledger)  # saves the download and the roster
 
     def book_before_build(self) -> Book:
         """Returns the grades as if the submissions had no tests. Also validates
@@ -520,6 +528,7 @@ def preview(
     with tempfile.TemporaryDirectory() as scratch:
         grading = Grading(args, directory, releases, scratch=scratch)
         default_lab, submissions = grading.releases.here, grading.submissions
+        # What the roster and the instructor's files say about these submissions.
         remarks, errors = report.people(
             directory, default_lab, submissions, grading.inputs
         )

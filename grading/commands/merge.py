@@ -9,7 +9,8 @@ DIR/key, so merging them gives the same result as grading the class at once.
 
 Each batch also records the whole download in DIR's journal, its log of events. If a
 batch never starts, its students therefore count as "not graded yet", and not as having
-handed in nothing.
+handed in nothing. A *download* is the archive of submissions from the course system,
+and a *label*, such as ann@3fa2c1, identifies one attempt in it.
 """
 import glob
 import json
@@ -138,13 +139,13 @@ def downloads_of(
     # The batches' records of one download have the same labels of attempts.
     by_labels: dict[tuple[str, ...], DownloadReceived] = {}
     for event in sorted(events, key=lambda event: event.seen):
-        if event.lab == lab and event.number:
+        if event.lab == lab and event.number:  # an unknown download has the number 0
             same_download = by_labels.pop(tuple(event.labels), event)
             event.attempts = same_download.attempts | event.attempts
             by_labels[tuple(event.labels)] = event
     if by_labels or not merged:
         return list(by_labels.values())
-    last_seen = max(result.seen.last for result in merged)
+    last_seen = max(result.seen.last for result in merged)  # when it was received
     return [
         DownloadReceived(lab, sorted({result.label for result in merged}), last_seen)
     ]

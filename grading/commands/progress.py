@@ -6,7 +6,8 @@ On a terminal, this line is updated in place. In a log, a line is added every mi
 
 A Work (judge.py) is the state of one submission's grading. This module reads its
 `tests`, their `outcomes` so far, the runs that are `going`, and the number of tests
-that were `known` from an earlier grading.
+that were `known` from an earlier grading. A submission is `greedy` if it uses far more
+processor time than usual, which suggests an endless loop.
 """
 import sys
 import time
@@ -41,8 +42,9 @@ def active_runs(works: Sequence[Work], now: float) -> list[ActiveRun]:
     runs = []
     for work in works:
         # Other threads change `going`, so it is copied.
-        for (_title, _repetition, attempt), watch in list(work.going.items()):
-            runs.append(ActiveRun(work, now - watch.begun, attempt == "graded"))
+        for (_title, _repetition, purpose), watch in list(work.going.items()):
+            seconds = now - watch.begun
+            runs.append(ActiveRun(work, seconds, is_first=purpose == "graded"))
     return runs
 
 

@@ -7,7 +7,10 @@ Grading again can go wrong in three ways, and this module guards against each:
   replace a complete old one.
 - An upload that an earlier release has stored is taken for a new attempt.
 
-An attempt is one upload of a student, and a Result has its test results.
+An attempt is one upload of a student, and a Result has its test results. A *check*,
+such as the memory check, runs after the tests. A *gap* is a test or check that has no
+result although it could change the points. `result.unchecked` says why checks were
+skipped.
 """
 import dataclasses
 import os
@@ -27,6 +30,7 @@ def refuse_wrong_lab(lab: Lab, submissions: list[Submission]) -> None:
     wrong lab number would give every student 0."""
     if any(submission.files for submission in submissions):
         return
+    # `others` has the directories of other labs that a submission contains.
     other_labs = {name for submission in submissions for name in submission.others}
     if not other_labs:
         return
@@ -63,7 +67,8 @@ def is_same_grading(old: Result, new: Result) -> bool:
     """Returns whether the old results cover all tests and checks of the new grading."""
     if (old.release, old.tests) != (new.release, new.tests):
         return False
-    return set(new.checks) <= set(old.checks) and not new.hidden_log
+    hidden_tests_build = not new.hidden_log  # that is the log of their failed build
+    return set(new.checks) <= set(old.checks) and hidden_tests_build
 
 
 def why_keep_old_result(old: Result, new: Result) -> str:
@@ -78,7 +83,7 @@ def why_keep_old_result(old: Result, new: Result) -> str:
     reasons = [
         outcome.why
         for outcome in new.outcomes.values()
-        if outcome.word == "infrastructure"
+        if outcome.word == "infrastructure"  # the status after a failure of the machine
     ]
     if evidence.gaps(new):
         reasons += [omission.why for omission in new.omitted if omission.withholds]
@@ -96,7 +101,9 @@ def store_result(directory: str, new: Result) -> None:
         note = f"not graded again: {reason}"
         if note not in old.notes:
             old.notes.append(note)
+        # Only the times at which the grader received the attempt are updated.
         new = dataclasses.replace(old, seen=new.seen)
+    # renewed() keeps the attempt's place among the student's attempts.
     results.save(directory, results.renewed(old, new))
 
 

@@ -127,6 +127,7 @@ def typed_grade_rows(
 ) -> Iterator[CsvRow]:
     """Yields the row that adopts a grade that was typed into the LMS, if there is
     one."""
+    # The student's cell in the roster, if it contradicts our grade.
     cell = book.lms_conflicts.get(grade.person.uid, "")
     if cell == EXCUSED_IN_LMS:
         row = adopt_lms_grade_row(book, grade, "", "the excuse in the LMS")
@@ -248,6 +249,7 @@ def confirm_remedies(book: Book) -> Iterator[Remedy]:
     for grade in book.grades.values():
         causes: set[str] = set()
         for doubt in grade.confirmable_doubts:
+            # The keys of outdated decisions, and the ids of evidence to dismiss.
             causes.update(doubt.new_bases, doubt.evidence)
         if not causes <= settled:
             settled |= causes
@@ -262,8 +264,8 @@ def find_lms_maximum(book: Book, format_name: str, column: str) -> float | None:
     """Returns the maximum of the lab's column in the LMS, or None if it is unknown."""
     if format_name not in IMPORT_FORMATS:
         return None
-    sheet = find_grade_column(IMPORT_FORMATS[format_name], book, column)
-    return next(filter(None, map(sheet.maximum, sheet.rows)), None)
+    grade_column = find_grade_column(IMPORT_FORMATS[format_name], book, column)
+    return next(filter(None, map(grade_column.maximum, grade_column.rows)), None)
 
 
 def print_confirmable_doubts(book: Book) -> None:

@@ -6,6 +6,10 @@ An instructor uses it to look into a disputed failure. The run gets the same fil
 tests, seed and time limits as the graded one. All of these come from the grading
 directory, whose results.json has a summary of each submission and a record of each run.
 A Record is such a JSON object.
+
+A run's field "attempt" says why it was made: "graded" for a test's first run, or the
+name of a *check*, such as "memory". Checks run in the simulator after the tests, and
+each of their runs is a *probe*. "block" has a run's full output about its failure.
 """
 import glob
 import os
@@ -144,6 +148,7 @@ def find_grading_dir(student: str, title: str, parent: str = "") -> str:
 
 def lab_of(summary: Record, graded_run: Record, releases: Releases) -> Lab:
     """Returns the lab in the release that graded this run."""
+    # First tries each form of the installed lab, and then those of the run's release.
     for lab in releases.assignments(releases.here):
         if graded_run["version"] == lab.version:
             return lab
@@ -168,6 +173,7 @@ def graded_files(
         stored = load_one(path)
         if stored.hash == graded_run["hash"] and stored.files:
             return stored.files
+    # Sets the global pattern for file names to the grading's --names option.
     submission_names.describe(summary.get("names", ""))
     submission = Submission(student, summary["path"], lab)
     if submission.hash != graded_run["hash"]:
@@ -248,7 +254,7 @@ def replay_check(
         title = graded_run["world"]
         probe = next(probe for probe in check.probes() if probe.test.title == title)
     else:
-        probe = next(probe for probe in check.probes() if probe.twin)
+        probe = next(probe for probe in check.probes() if probe.twin)  # the same test
     new_run = check.judge(tree, probe, graded_run["seed"])
     has_passed = new_run["finding"] == findings.PASSED
     block = "\n".join(filter(None, [new_run["message"], new_run["block"]]))

@@ -5,6 +5,9 @@ The options --memory, --search and --skip take "all", "none", or a list of names
 A download may also have several uploads, or *attempts*, of one student. Usually only
 the latest is graded. An earlier one is added if it may count instead: for example, if
 the latest came too late. A label such as ann@3fa2c1 identifies an attempt.
+
+A Book has one deadline's grades. Each grade lists its attempts as `rated` ones, which
+add the lateness to the attempt.
 """
 import typing
 
@@ -12,6 +15,7 @@ from grading.commands import regrade
 from grading.commands.download_record import label_of
 from grading.gradebook.ledger import student_names
 from grading.gradebook.ledger.book import Book
+from grading.gradebook.scoring.grades import Decision
 from grading.grader.intake import intake
 from grading.support.errors import Fatal
 
@@ -63,14 +67,19 @@ def earlier_attempts(
     while submission.has_earlier:
         next_label = label_of(submission)
         submission = submission.earlier()
+        # If an old release stored this upload under another hash, take that hash, so
+        # that the upload keeps its label.
         regrade.restore_legacy_hashes(directory, lab, [submission])
         attempts.append(EarlierAttempt(submission, next_label))
     return attempts
 
 
 def labels_needing_predecessor(book: Book) -> set[str]:
-    """Returns the labels of the attempts whose predecessor may still count: either the
-    attempt can earn no points, or the best attempt counts."""
+    """Returns the labels of the attempts whose previous attempt must be graded too.
+
+    That is so if the attempt can earn no points (`why_barred` says why), or if the
+    course counts the best attempt rather than the latest.
+    """
     return {
         rated.attempt.label
         for grade in book.grades.values()
@@ -79,14 +88,22 @@ def labels_needing_predecessor(book: Book) -> set[str]:
     }
 
 
+def overrides_a_test(decision: Decision) -> bool:
+    """Returns whether a decision is an entry of overrides.csv for a test or part,
+    rather than for the total."""
+    return decision.kind == "override" and bool(decision.value.test)
+
+
 def hashes_with_test_overrides(book: Book) -> set[str]:
-    """Returns the hashes of the attempts whose authors have overrides of tests."""
+    """Returns the file hashes of all attempts of the students for whom overrides.csv
+    sets the points of a test or part.
+
+    Such an entry can give points to code that has failed its tests, so the slow checks
+    may still have points to take from it.
+    """
     return {
         rated.attempt.result.hash
         for grade in book.grades.values()
-        if any(
-            decision.kind == "override" and decision.value.test
-            for decision in grade.decisions
-        )
+        if any(map(overrides_a_test, grade.decisions))
         for rated in grade.attempts
     }

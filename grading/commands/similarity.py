@@ -25,9 +25,11 @@ from grading.support.storage import write_whole
 def graded_files(result: Result, lab: Lab) -> dict[str, bytes]:
     """Returns the files that were graded. Earlier releases stored only the submission's
     path, so in that case the files are read from there again."""
-    stored = complete(result).files
+    stored = complete(result).files  # complete() loads the code from the result's file
     if stored:
         return stored
+    # Submission() parses file names with a global pattern. This call sets that pattern
+    # to the --names option that the result was graded with.
     submission_names.describe(result.names)
     submission = intake.Submission(result.name, result.path, lab)
     if submission.hash != result.hash:
@@ -46,8 +48,9 @@ def write_files(directory: str, files: dict[str, bytes]) -> None:
 
 def lab_of(result: Result, releases: Releases) -> Lab:
     """Returns the lab as the student got it, or else as it is installed."""
-    release = result.release.split()[0]
-    return releases.lab(release, trusted=True) or releases.here
+    commit = result.release.split()[0]  # a description may follow it
+    installed_lab = releases.here
+    return releases.lab(commit, trusted=True) or installed_lab
 
 
 def export_for_similarity(
@@ -63,12 +66,14 @@ def export_for_similarity(
     writer.writerow(["filename", "full_name", "created_at", "label", "ignored"])
     starter_files: dict[str, bytes] = {}
     for result in table_columns.distinct_submissions(book.scored):
-        if not result.taken:  # it has no file of the lab
+        graded_paths = result.taken
+        if not graded_paths:
             continue
         lab = term_lab or lab_of(result, releases)
         files = graded_files(result, lab)
         starter_files |= lab.owned  # the files that students edit, as handed out
         write_files(os.path.join(export_dir, "students", result.name), files)
+        # The label is the file's name. Dolos ignores the code of the base files.
         for path in sorted(files):
             writer.writerow(
                 [

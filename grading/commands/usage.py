@@ -596,7 +596,9 @@ def refuse_misspelled(word: str) -> None:
     begins with a digit, so it is never refused."""
     if not word[:1].isalpha():
         return
-    similar = difflib.get_close_matches(word, [*COMMANDS, "term", "--help"], 1, 0.8)
+    similar = difflib.get_close_matches(
+        word, [*COMMANDS, "term", "--help"], n=1, cutoff=0.8
+    )
     if similar:
         raise Fatal(
             f"there is no command {word}: did you mean `{COMMAND} {similar[0]}`?"

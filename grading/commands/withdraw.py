@@ -8,6 +8,9 @@ withdrawn, the attempts (uploads) that only it contained no longer count.
 
 The command only appends an event to the journal, the grading directory's log. Test
 results stay, so grading the download again is quick.
+
+A *label*, such as ann@3fa2c1, identifies an attempt. An *arrival* is one occasion on
+which the grader read a download, and `download.seen` is its time.
 """
 import contextlib
 import dataclasses
@@ -198,6 +201,7 @@ def withdraw(directory: str, lab: str, name: str, is_dry_run: bool) -> None:
         ledger.save()
         print_effects(before, book, download, "withdrew")
         if book.received_attempts.graded:
+            # Rewrites the reports, and prints the grades that have changed.
             report.show_changed(report.publish(ledger, book))
         else:
             remove_reports(book)

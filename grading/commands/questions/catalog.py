@@ -173,7 +173,8 @@ def as_asked_in(assignment: str, question: Question) -> AskedQuestion | None:
     if form != labs.OPEN or question.assignment != number:
         return None
     run = read_run(question)
-    if owned.matches(run.file, labs.LABS[int(number)].logs[form].absent):
+    open_form = labs.LABS[int(number)].logs[form]  # `logs` has a lab's forms, by name
+    if owned.matches(run.file, open_form.absent):  # the open form lacks this file
         return None
     return AskedQuestion(question, run)
 

@@ -9,7 +9,9 @@ code. The command writes a sheet for the student, and a copy with the answers:
                   students/NAME.html    the same, one by one
                   staff/NAME.html
 
-DIR is the grading directory, and a Book has its grades. Start reading at run().
+DIR is the grading directory, and a Book has its grades. A lab may have several *forms*,
+such as 3-raft; in the OPEN form, students design the protocol. `key` is the directory's
+secret, which makes the draw of questions unpredictable. Start reading at run().
 """
 import collections
 import functools
@@ -58,8 +60,9 @@ def assignment_of(result: Result) -> str:
     """Returns the assignment that a submission solves, such as 3-raft. One grading
     directory may have submissions of several forms of a lab."""
     folder = labs.LABS[int(result.lab)].folder
-    written = [*result.taken, *result.missing]
-    if any(path.startswith(f"{folder}/{labs.OPEN}/") for path in written):
+    # The files that the handout asked for: those handed in, and those that were not.
+    assigned_paths = [*result.taken, *result.missing]
+    if any(path.startswith(f"{folder}/{labs.OPEN}/") for path in assigned_paths):
         return f"{result.lab}-{labs.OPEN}"
     for part in result.parts:
         if form := assignments.of_part(part):
@@ -101,7 +104,7 @@ def release_root(release: str, lab_number: str, directory: str) -> str:
     sources if the release is unavailable."""
     releases = Releases(lab_number, trees.place_for_trees(directory))
     commit, _, _details = release.partition(" ")
-    lab = releases.lab(commit, trusted=True) or releases.here
+    lab = releases.lab(commit, trusted=True) or releases.here  # the installed lab
     return lab.root
 
 
@@ -172,7 +175,7 @@ def why_no_sheet(grade: Grade) -> str:
     """Returns why a student gets no sheet, or "" if the student gets one."""
     if grade.result and grade.result.rejected is not None:
         return f"the submission could not be read ({grade.result.rejected})"
-    if grade.result is None or not grade.result.taken:
+    if grade.result is None or not grade.result.taken:  # no file was graded
         return "there is no graded submission"
     return ""
 
@@ -290,7 +293,7 @@ def replace_sheets(sheets_dir: Path, files: dict[str, bytes]) -> None:
 
     if sheets_dir.exists():
         shutil.copytree(sheets_dir, new_dir, symlinks=True, ignore=generated)
-    workbench.lay(files, str(new_dir))
+    workbench.lay(files, str(new_dir))  # writes the files
     if sheets_dir.exists():
         sheets_dir.rename(old_dir)
     new_dir.rename(sheets_dir)

@@ -5,6 +5,9 @@ students, the available questions, and the code that they have written. So it ca
 repeated, but students cannot predict it.
 
 If the instructor holds a second check, that is another *round*, with other questions.
+
+An AskedQuestion is about one function, or about one `rule` of the assignment. Its
+`scenario` is the simulated test whose recorded run answers it.
 """
 import collections
 import hmac
@@ -13,7 +16,7 @@ from collections.abc import Callable
 from grading.commands.questions.catalog import AskedQuestion
 from grading.commands.questions.work import CodeState
 
-QUESTIONS_PER_SHEET = 3  # questions on a sheet
+QUESTIONS_PER_SHEET = 3
 
 
 def keyed_hash(key: bytes, *words: str) -> str:

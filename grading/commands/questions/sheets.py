@@ -6,6 +6,10 @@ client would see.
 
 The assistant's copy adds the answers, the points for each, and the diagram of a run in
 which the bug causes a failure.
+
+A SheetItem is one question with the student's code. In it, `asked.question` has the
+texts, and `asked.run` is the recorded run with the *seeded bug*, a known fault that was
+planted in the reference solution. `run.seen` is that run's failure message.
 """
 import dataclasses
 import itertools

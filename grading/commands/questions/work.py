@@ -18,6 +18,7 @@ from handout import regions
 
 # Words that a student may add only to make a stub compile. They are not work.
 FILLER = frozenset(("return", "void", "true", "false", "NULL"))
+WRITTEN_SHARE_MIN = 0.5  # a part counts as written if this share of its stubs is
 
 
 class CodeState(enum.IntEnum):
@@ -60,7 +61,7 @@ class StarterCode:
 
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
-        self.functions = index_functions(lab.owned)
+        self.functions = index_functions(lab.owned)  # the files, with their stubs
         # Maps each part to the functions that students write for it. A part without
         # stubs of its own extends the previous part's functions, so it gets those.
         self.stubs: dict[str, list[Function]] = {}
@@ -77,6 +78,9 @@ class StarterCode:
         """
         lab = self.lab
         labs_so_far = range(int(lab.number) + 1)
+        # `pieces` has each file split into given code and the parts' solutions.
+        # render() keeps the solutions of the listed parts, and puts stubs in place of
+        # the others.
         others_solved = {
             path: regions.render(
                 path, pieces, regions.parts_of(pieces) - {part}, labs_so_far, lab.form
@@ -94,6 +98,8 @@ class StudentCode:
 
     def __init__(self, result: Result, handout: StarterCode) -> None:
         self.handout = handout
+        # The files that the handout asked for: those handed in, and those that were
+        # not.
         self.assigned_paths = {*result.taken, *result.missing}
         # A file that the student did not submit counts as it was handed out.
         owned = handout.lab.owned
@@ -138,7 +144,9 @@ class StudentCode:
         share = self.share_by_part.get(asked.run.part, 0)
         if asked.rule:
             # Any function of the part may keep the rule, so the whole part decides.
-            return CodeState.WRITTEN if share >= 0.5 else CodeState.UNWRITTEN
+            return (
+                CodeState.WRITTEN if share >= WRITTEN_SHARE_MIN else CodeState.UNWRITTEN
+            )
         if share == 0:
             # The part is untouched, so any code in the function is an earlier part's.
             return CodeState.UNWRITTEN

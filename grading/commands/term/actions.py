@@ -81,7 +81,7 @@ def checked_draft(term: Term, name: str, upgrade: bool = False) -> Edition:
     """Returns the edition that the term's files describe now. If that edition was never
     handed out, first runs the instructor's tests on the reference solution."""
     edition = drafts.draft(term, term.lab(name), upgrade)
-    edition.told = publish.announcement(term, edition)
+    edition.told = publish.announcement(term, edition)  # the dates and rules, as text
     handed_out = [earlier.release for earlier in editions.history(term, name)]
     if edition.release not in handed_out:
         drafts.try_on_reference(term, edition)
@@ -100,7 +100,8 @@ def print_deadlines(term: Term, edition: Edition) -> None:
 
 
 def announce_changes(term: Term) -> None:
-    """Announces changed grades, and published files that are out of date."""
+    """Rewrites the reports whose grades have changed. Announces those grades, and the
+    published files that are out of date."""
     deadline_commands.refresh_reports(term)
     terminal.say(weights.old_format_warning(term))
     for path, command in products.outdated_products(term):
@@ -116,7 +117,8 @@ def describe_state(term: Term, draft: Edition) -> str:
     if last != draft:
         return f"changed since it was handed out: {COMMAND} term correct {draft.name}"
     state = f"handed out with version {edition_labs.version_of(term, last)}"
-    if draft.course == course_sources.installed_checksum():
+    has_installed_sources = draft.course == course_sources.installed_checksum()
+    if has_installed_sources:
         return state
     return (
         f"{state}, which is still used for grading; to compare it with the installed "
@@ -127,8 +129,8 @@ def describe_state(term: Term, draft: Edition) -> str:
 def run_check(term: Term, args: Namespace) -> int:
     """Runs `grade term check`."""
     own_page.read(term)  # for its errors and warnings
-    drafts = [checked_draft(term, name) for name in term.labs]
-    for edition in drafts:
+    checked_drafts = [checked_draft(term, name) for name in term.labs]
+    for edition in checked_drafts:
         print_deadlines(term, edition)
         print(f"  {describe_state(term, edition)}")
     late_rules = term.late_rules.describe()

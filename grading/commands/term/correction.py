@@ -58,8 +58,8 @@ SUBMISSION_FIELDS = (
 class StoredSubmission(Submission):
     """A submission rebuilt from its stored result, without the download.
 
-    `replaced` are the releases that an upgrade has replaced, as
-    editions.replaced_releases() returns them.
+    replaced: the names of the lab's editions that were made from other sources of the
+    course, before the instructor upgraded the lab.
     """
 
     def __init__(
@@ -75,15 +75,18 @@ class StoredSubmission(Submission):
         self.missing = sorted(lab.owned.keys() - self.files) if self.files else []
         if result.release in replaced and result.built:
             self.substitute = UPGRADED
-        self.others = set()
+        self.others = set()  # the other labs whose files it has; not stored
         self._earlier = None
 
 
 def needs_another_try(result: Result) -> bool:
     """Returns whether a failure of the machine has left tests without a result, so that
     repeating the correction should run them."""
-    if result.rejected is not None or result.hidden_log:
+    hidden_tests_do_not_build = bool(result.hidden_log)
+    if result.rejected is not None or hidden_tests_do_not_build:
         return False
+    # A gap is a test or check without a result. Another try does not help if the code
+    # is "foreign": it was written for another release, and does not fit this one.
     return bool(evidence.gaps(result)) and not evidence.why_foreign(result)
 
 
@@ -193,8 +196,8 @@ def copy_for_dry_run(directory: str) -> str:
         *term_ledger.INSTRUCTOR_FILES,
         "students",
         "results.json",
-        "key",
-        "machine",
+        "key",  # the secret for the tests' seeds
+        "machine",  # the measured speed of the machine
         "options",
         *journal.INPUT_FILES,
         shown_grades.FILE,
@@ -244,8 +247,8 @@ def check_option(
 ) -> str:
     """Returns the value of --memory or --search for grading the old results again.
 
-    `selected` is the result of select_for_checks(). A check that is not in it runs on
-    the submissions that had the check before.
+    selected: by check, the names of the submissions that the command line selects. A
+    check that is not in it runs on the submissions that had the check before.
     """
     if check in selected:
         names = [
@@ -263,7 +266,10 @@ def regrade_deadline(
     selected: dict[str, set[str]],
 ) -> int:
     """Grades a deadline's outdated results again, and returns the exit status.
-    `selected` is the result of select_for_checks()."""
+
+    selected: by check (--memory, --search), the names of the submissions that the
+    command line selects.
+    """
     old_results = outdated_results(deadline, edition, include_retries=True)
     if not old_results:
         return 0

@@ -26,7 +26,8 @@ def tree_cache(term: Term) -> str:
 
 def installed_checksum() -> str:
     """Returns the checksum of the installed course's sources."""
-    return str(record.checksum(record.sources(TOP), TOP))
+    source_paths = record.sources(TOP)  # TOP is the installed course's directory
+    return str(record.checksum(source_paths, TOP))
 
 
 def source_tree(term: Term, course_checksum: str) -> str:
@@ -41,6 +42,7 @@ def source_tree(term: Term, course_checksum: str) -> str:
         tar_errors = ""
         if archive.exists():
             tar_errors = subprocess.run(
+                # With -o, the files belong to this user, and not to the archive's.
                 ["tar", "-xozf", archive, "-C", target],
                 capture_output=True,
                 check=False,
@@ -57,4 +59,5 @@ def source_tree(term: Term, course_checksum: str) -> str:
                 )
             raise Fatal(f"{archive} is missing or damaged: restore it from a backup")
 
+    # Reuses the cached directory with this name, or has unpack() fill a new one.
     return workbench.kept(tree_cache(term), f"sources-{course_checksum}", unpack)

@@ -8,6 +8,8 @@ run_for_deadline().
 
 Afterward, it updates the other deadlines: late days that a student spends on one lab
 are missing in the next. A Ledger computes the grades of all deadlines, as a Book each.
+
+An *edition* is a lab with the term's tests and points, as it was handed out.
 """
 import os
 from argparse import Namespace
@@ -155,6 +157,7 @@ def run_for_deadline(term: Term, args: Namespace) -> int:
     args.lab, args.out = deadline.lab_number, deadline.directory
     if args.action == "grade":
         args.parts = ",".join(deadline.parts) or "all"
+    # The editions from before an upgrade of the lab, which students may still have.
     replaced = editions.replaced_releases(term, edition)
     if args.action == "export":
         exported = dispatch.run_export(deadline.directory, args, lab)
@@ -176,4 +179,4 @@ def run_doctor(term: Term, args: Namespace) -> int:
     handed_out = editions.history(term, lab.name)
     edition = handed_out[-1] if handed_out else drafts.draft(term, lab)
     term_lab = edition_labs.lab_of(term, edition)
-    return doctor.run_doctor(term_lab.number, None, term_lab)
+    return doctor.run_doctor(term_lab.number, release=None, term_lab=term_lab)

@@ -6,6 +6,10 @@ files describe right now. It is recorded only when the instructor hands it out.
 
 Before that, try_on_reference() runs the instructor's tests on the course's reference
 solution, since a faulty test would cost every student points.
+
+The instructor's tests are in TERM/tests/, which students get, or in TERM/hidden/.
+`edition.course` is the checksum of the course's sources. `built` is an edition after
+its build, and `built.reference` is its directory with the reference solution.
 """
 import os
 import subprocess
@@ -24,19 +28,20 @@ from grading.support.errors import Fatal
 def own_programs(term: Term, edition: Edition, *test_dirs: str) -> set[str]:
     """Returns the instructor's test programs in `test_dirs`: "tests", "hidden" or
     both."""
-    lab = edition_labs.original_lab(term, edition)
-    paths = edition_labs.placed_tests(lab, edition, *test_dirs)
+    original = edition_labs.original_lab(term, edition)
+    paths = edition_labs.placed_tests(original, edition, *test_dirs)
     return {suites.program_of(path) for path in paths if path.endswith("_test.c")}
 
 
 def fill_in_tests(term: Term, edition: Edition) -> None:
     """Builds the edition, and fills in its parts and tests."""
-    course = edition_labs.build_edition(term, edition)
-    edition.parts = course.lab.parts
-    known_parts = {*edition.parts, *course.lab.others}
+    built = edition_labs.build_edition(term, edition)
+    edition.parts = built.lab.parts
+    parts_of_other_variants = built.lab.others
+    known_parts = {*edition.parts, *parts_of_other_variants}
     hidden = own_programs(term, edition, "hidden")
     titles = set()
-    for test in runs.list_all(course.reference, course.tests):
+    for test in runs.list_all(built.reference, built.tests):
         location = f'{os.path.basename(test.program)}.c: "{test.title}"'
         if test.points and test.part not in known_parts:
             raise Fatal(
@@ -52,16 +57,18 @@ def fill_in_tests(term: Term, edition: Edition) -> None:
         edition.tests.append(vars(test))
 
 
-def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
+def draft(term: Term, assignment: Assignment, upgrade: bool = False) -> Edition:
     """Returns the edition that the term's files describe now. It keeps the previous
     edition's course sources, unless `upgrade` is set."""
-    last = editions.latest(term, lab.name)
+    last = editions.latest(term, assignment.name)
     if last is None or upgrade:
         course_checksum = course_sources.installed_checksum()
     else:
         course_checksum = last.course
-    own_tests = editions.read_own_tests(term, lab.name)
-    edition = Edition(lab.name, course_checksum, own_tests, lab.safety_cap)
+    own_tests = editions.read_own_tests(term, assignment.name)
+    edition = Edition(
+        assignment.name, course_checksum, own_tests, assignment.safety_cap
+    )
     # The previous edition, if it has the same sources.
     base = last if last is not None and last.course == course_checksum else None
     edition.version = base.version if base else version.current()
@@ -69,24 +76,29 @@ def draft(term: Term, lab: Assignment, upgrade: bool = False) -> Edition:
         edition.parts, edition.tests = base.parts, base.tests
     else:
         fill_in_tests(term, edition)
-    edition.points = scheme.points_by_title(term, lab, edition.tests, edition.parts)
-    edition.wrong_answer_cap = editions.wrong_answer_cap(term, lab, edition.tests)
+    edition.points = scheme.points_by_title(
+        term, assignment, edition.tests, edition.parts
+    )
+    edition.wrong_answer_cap = editions.wrong_answer_cap(
+        term, assignment, edition.tests
+    )
     return edition
 
 
-def check_visible_tests_build(course: trees.Course, visible_programs: set[str]) -> None:
+def check_visible_tests_build(built: trees.Course, visible_programs: set[str]) -> None:
     """Raises Fatal if the tests that students get need one of the hidden files."""
-    hidden_files = course.lab.hidden_files
+    hidden_files = built.lab.hidden_files
     if all(path.endswith(("_test.c", ".h")) for path in hidden_files):
         return  # there is no hidden code that another program could link
     with tempfile.TemporaryDirectory() as scratch:
         tree, log = f"{scratch}/tree", f"{scratch}/log"
-        workbench.copy(course.reference, tree)
+        workbench.copy(built.reference, tree)
         for program in visible_programs:  # or make would not link it again
             os.remove(f"{tree}/{program}")
+        # Warnings are not errors, and make leaves out the ABSENT files.
         variables = ["WERROR=", f"ABSENT={' '.join(hidden_files)}"]
-        targets = [course.program, *visible_programs]
-        if not suites.make(targets + variables, log, course.jobs, tree):
+        targets = [built.program, *visible_programs]
+        if not suites.make(targets + variables, log, built.jobs, tree):
             disk_space.expect(scratch)  # raises if a full disk is the cause
             raise Fatal(
                 "a test that students get needs a file in hidden/: "
@@ -96,13 +108,14 @@ def check_visible_tests_build(course: trees.Course, visible_programs: set[str]) 
 
 def affected_tests(term: Term, edition: Edition) -> dict[str, str]:
     """Maps each graded test that the instructor's files can affect to its program."""
-    base_lab = edition_labs.original_lab(term, edition)
-    lab = edition_labs.lab_of(term, edition)
-    original = TermLab(base_lab.number, base_lab.root, form=base_lab.form)
+    original = edition_labs.original_lab(term, edition)
+    # A TermLab has a checksum for each test program: version_for().
+    with_own_files = edition_labs.lab_of(term, edition)
+    without_own_files = TermLab(original.number, original.root, form=original.form)
     unaffected = {
         program
-        for program in map(suites.program_of, original.tests)
-        if original.version_for(program) == lab.version_for(program)
+        for program in map(suites.program_of, without_own_files.tests)
+        if without_own_files.version_for(program) == with_own_files.version_for(program)
     }
     return {
         test["title"]: test["program"]
@@ -116,14 +129,14 @@ def run_programs(tree: str, test_programs: set[str]) -> list[runs.Record]:
     with tempfile.TemporaryDirectory() as scratch:
         command = [suites.RUN_TESTS, "-j", "5", "-o", f"{scratch}/rows", *test_programs]
         subprocess.run(
-            suites.dying_with_us(command),
+            suites.dying_with_us(command),  # it ends if this process ends
             cwd=tree,
             env=suites.environment(),
             check=False,
             stdin=subprocess.DEVNULL,
             capture_output=True,
         )
-        disk_space.expect(scratch)
+        disk_space.expect(scratch)  # raises if the disk is full
         return list(record.rows(f"{scratch}/rows"))
 
 
@@ -144,10 +157,10 @@ def try_on_reference(term: Term, edition: Edition) -> None:
     program_by_title = affected_tests(term, edition)
     if not program_by_title:
         return
-    course = edition_labs.build_edition(term, edition)
-    reference = course.reference
+    built = edition_labs.build_edition(term, edition)
+    reference = built.reference
     affected = set(program_by_title.values())
-    check_visible_tests_build(course, affected - own_programs(term, edition, "hidden"))
+    check_visible_tests_build(built, affected - own_programs(term, edition, "hidden"))
     print("running your tests on the reference solution", flush=True)
     rows = run_programs(reference, affected)
     for title, program in program_by_title.items():

@@ -4,6 +4,10 @@ An edition (editions.py) is a lab as a term has handed it out: a version of the 
 sources, plus the instructor's own tests and points. This module copies those sources
 into a cache, and lays the instructor's test files over them. A file in TERM/tests/
 replaces the course's file of the same name, or is added next to those files.
+
+A lab may have several *forms*, or variants: the assignment "3-raft" is lab 3 in the
+form "raft". The default form is "". In the form OPEN, students design the protocol
+themselves.
 """
 import functools
 import os
@@ -36,7 +40,7 @@ class TermLab(Lab):
     def _versions(self) -> dict[str, str]:
         """Maps each test program to a checksum of its own file and the shared sources.
         A test file that another file includes counts as shared."""
-        sources = self.tested_by()
+        sources = self.tested_by()  # all sources that a grade depends on
         included = {
             name.decode()
             for path in sources
@@ -64,26 +68,35 @@ class PinnedReleases(Releases):
     """Makes the grader use one edition for all submissions, whatever release of the
     course their MANIFEST names.
 
-    replaced: the result of editions.replaced_releases().
+    replaced: the names of the lab's editions that were made from other sources of the
+    course, before the instructor upgraded the lab.
     """
 
     def __init__(self, lab: Lab, replaced: Collection[str] = ()) -> None:
-        self.here = lab  # in Releases, this is the installed course's lab
+        self.here = lab  # the base class's name for the lab that grades by default
         self.replaced = replaced
 
     def choose(self, manifest: str | None, files: Mapping[str, File]) -> Choice:
         """Returns the edition's lab, and whether the submission was written for a
-        release that an upgrade has replaced. Raises Rejected if it solves another form
-        of the lab."""
-        if manifest and word_in(manifest, "lab") == self.here.number:
+        release that an upgrade has replaced.
+
+        manifest: the text of the submission's MANIFEST, or None if it has no such file.
+        Its lines, such as "lab 3" and "log raft", name the handout's lab and form.
+
+        Raises Rejected if the submission solves another form of the lab, such as 3-raft
+        when the term has 3.
+        """
+        lab = self.here
+        if manifest and word_in(manifest, "lab") == lab.number:
             form = word_in(manifest, "log") or ""
-            if form != self.here.form:
-                raise Rejected(f"it solves an assignment other than {self.here.name}")
+            if form != lab.form:
+                raise Rejected(f"it solves an assignment other than {lab.name}")
         if manifest:
             is_earlier = word_in(manifest, "release") in self.replaced
         else:
-            is_earlier = bool(self.replaced) and predates(self.here, files)
-        return Choice(self.here, substitute=UPGRADED if is_earlier else "")
+            # An early submission lacks a file that only later handouts have.
+            is_earlier = bool(self.replaced) and predates(lab, files)
+        return Choice(lab, substitute=UPGRADED if is_earlier else "")
 
 
 def version_of(term: Term, edition: Edition) -> str:
@@ -110,7 +123,9 @@ def test_files(lab: Lab) -> dict[str, str]:
         and path.endswith((".c", ".h"))
         and not path.endswith("_test.c")
     ]
-    return {os.path.basename(path): path for path in helpers + lab.worlds + lab.tests}
+    fault_searches = lab.worlds  # the tests that explore faults in the simulator
+    paths = helpers + fault_searches + lab.tests
+    return {os.path.basename(path): path for path in paths}
 
 
 def placed_tests(lab: Lab, edition: Edition, *test_dirs: str) -> dict[str, bytes]:
@@ -120,11 +135,12 @@ def placed_tests(lab: Lab, edition: Edition, *test_dirs: str) -> dict[str, bytes
     test_dirs: which files to return: "tests", "hidden" or both.
     """
     course_files = test_files(lab)
+    # The open form shares the default form's directory of tests.
     form_directory = "" if lab.form == OPEN else lab.form
     directory = os.path.normpath(f"{lab.folder}/{form_directory}/tests")
     files = {}
     for path, text in edition.files.items():
-        test_dir, _, name = path.split("/")
+        test_dir, _, name = path.split("/")  # such as "hidden/2/views_test.c"
         students_get_it = (
             name in course_files or f"tests/{lab.name}/{name}" in edition.files
         )
@@ -142,24 +158,26 @@ def placed_tests(lab: Lab, edition: Edition, *test_dirs: str) -> dict[str, bytes
 
 def lab_of(term: Term, edition: Edition) -> TermLab:
     """Returns the lab with the instructor's files and the term's points."""
-    base_lab = original_lab(term, edition)
+    original = original_lab(term, edition)
 
     def assemble(target: str) -> None:
-        workbench.copy(base_lab.root, target)
-        workbench.lay(placed_tests(base_lab, edition, *TEST_DIRECTORIES), target)
+        workbench.copy(original.root, target)
+        own_files = placed_tests(original, edition, *TEST_DIRECTORIES)
+        workbench.lay(own_files, target)  # writes them over the copy
 
+    # Reuses the cached directory with this name, or has assemble() fill a new one.
     root = workbench.kept(
         course_sources.tree_cache(term),
         f"edition-{checksum_of(edition.course, edition.files)}",
         assemble,
     )
-    lab = TermLab(base_lab.number, root, edition.release, base_lab.form)
+    lab = TermLab(original.number, root, edition.release, original.form)
     lab.course_version = version_of(term, edition)
     lab.points, lab.safety_cap = edition.points, edition.safety_cap
     cap = edition.wrong_answer_cap
     lab.wrong_answer_cap = NO_CAP if cap is None else cap
     lab.hidden = frozenset(test["title"] for test in edition.tests if test["hidden"])
-    lab.hidden_files = tuple(placed_tests(base_lab, edition, "hidden"))
+    lab.hidden_files = tuple(placed_tests(original, edition, "hidden"))
     return lab
 
 

@@ -65,7 +65,7 @@ class Edition:
         facts = [self.course, self.files, self.points, self.safety_cap]
         if self.wrong_answer_cap is not None:
             facts.append(self.wrong_answer_cap)
-        return OF_TERM + checksum_of(*facts)
+        return OF_TERM + checksum_of(*facts)  # the prefix tells it from a git commit
 
     @property
     def graded(self) -> list[scheme.TestRow]:
@@ -203,6 +203,7 @@ def wrong_answer_cap(
     An assignment that was first handed out without a cap gets one only if the
     instructor sets it.
     """
+    # Each test's row repeats the course's cap; older releases have no such field.
     default: int | None = tests[0].get("wrong_answer_cap") if tests else None
     if lab.wrong_answer_cap is not None:
         if default is None:

@@ -50,10 +50,12 @@ def check_files(term: Term) -> None:
         f"{deadline.directory}/students" for deadline in term.deadlines
     ]
     for directory in (*editions.TEST_DIRECTORIES, "grades", *result_directories):
-        check_readable(str(term.directory / directory), 1)
+        check_readable(str(term.directory / directory), depth=1)
+    # A grading directory keeps its results in students/.
     for path in term.directory.glob("grades/*/students"):
         check_has_deadline(term, path.parent)
     for name in term_ledger.INSTRUCTOR_FILES:
+        # Of the instructor's CSV files, only the roster may be for the whole term.
         if name != "roster.csv" and (term.directory / name).exists():
             raise Fatal(
                 f"{term.directory / name} belongs in the directory of a "

@@ -25,7 +25,7 @@ def copy_settings(old_term: str, term_dir: Path) -> None:
     if not (source / SETTINGS_FILE).is_file():
         raise Fatal(f"--from {old_term}: there is no {SETTINGS_FILE} in it")
     for test_dir in editions.TEST_DIRECTORIES:
-        check_readable(str(source / test_dir), 1)
+        check_readable(str(source / test_dir), depth=1)
     # course.toml is written last, since it marks the directory as a term.
     paths = [*editions.own_test_paths(source), source / SETTINGS_FILE]
     files = {path.relative_to(source): path.read_bytes() for path in paths}
@@ -69,7 +69,7 @@ def run_new(directory: str, old_term: str | None) -> int:
         copy_settings(old_term, term_dir)
         return 0
     text = Path(__file__).with_name("template.toml").read_text("utf-8")
-    placeholders = {
+    placeholders = {  # the template writes each as @NAME@; lab 0 has no grade
         "COMMAND": COMMAND,
         "ASSIGNMENTS": ", ".join(name for name in assignments.NAMES if name != "0"),
         "TODAY": str(datetime.date.today()),

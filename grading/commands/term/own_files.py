@@ -2,6 +2,9 @@
 
 The rest of a term is secret. So no symbolic link is followed, and hidden files, such
 as .git, are left out.
+
+`directory` is always the term's directory, and home.OWN_FILES is "public/". An *entry*
+is anything below it that is not a directory: a file, a link, or a special file.
 """
 from collections.abc import Iterator
 from pathlib import Path
@@ -27,7 +30,7 @@ def why_left_out(directory: Path, path: Path) -> str | None:
     """Returns why an entry cannot be published, or None if it can."""
     if path.is_symlink():
         return "it is a symbolic link, so replace it with a copy"
-    if path == directory / home.OWN_FILES:
+    if path == directory / home.OWN_FILES:  # TERM/public itself is a file
         return "it must be a directory"
     if not path.is_file():
         return "it is not a regular file"

@@ -1,6 +1,10 @@
 """Checks the links of the instructor's page, and resolves them against the site.
 
 A link to a page or handout that students will get later becomes plain text.
+
+The instructor's page is TERM/home.md, which own_page.py parses into Lines. A page's
+*published* text is the one on the site, and its *installed* text is the one in the
+installed course, which may be newer. line.refuse() raises Fatal for that line.
 """
 import collections
 import os
@@ -13,9 +17,12 @@ from handout import assignments, labs, tree
 from handout.manual import home, lectures, markdown
 from handout.manual.markdown import Files
 
+# Matches the path of a page for students: of a lab, of the manual, or a lecture.
 FOR_STUDENTS = re.compile(rf"(lab\d[^/]*/|docs/learn/|{tree.BACKGROUND}).*\.md")
 HANDOUTS = [f"{home.DOWNLOADS}lab{name}.tar.gz" for name in assignments.NAMES]
 LOCAL = r"""(?![\s<"']*\w+:)"""  # the address that follows has no scheme
+# Matches [text](address) for an address within the site. It also matches CODE, without
+# these groups, so that the links in code are skipped.
 LINK = re.compile(
     rf'{CODE}|\[(?P<text>[^][]*)\]\({LOCAL}(?P<address>[^)]*?)(?: "[^"]*")?\)'
 )
@@ -98,7 +105,7 @@ class Resolver:
 
         def link(match: re.Match[str]) -> str:
             if match["address"] is None:
-                return match[0]
+                return match[0]  # it is code
             target = self.target_of(match["address"], line)
             return (
                 f'<a href="{target}">{match["text"]}</a>' if target else match["text"]

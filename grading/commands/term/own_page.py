@@ -1,4 +1,9 @@
-"""Writes and reads TERM/home.md, the instructor's part of the site's home page."""
+"""Writes and reads TERM/home.md, the instructor's part of the site's home page.
+
+The page is Markdown. Its *schedule* is the table with the columns of HEADER, which the
+site completes with dates and deadlines. Comments and empty sections are not published.
+template() returns a new term's page, and read() parses the page into a Page.
+"""
 import itertools
 import re
 from collections.abc import Iterator
@@ -43,6 +48,7 @@ The site adds the dates and deadlines from course.toml. -->
 """
 # Matches a character that cannot be in the line of dashes below a table's header.
 HAS_TEXT = re.compile(r"[^-|:\s]")
+# Matches a fenced block of code, or `code` within a line.
 CODE = r"(?ms:^```.*?^```)|`[^`\n]+`"
 # Also matches code, so that a comment's marks inside of code are skipped.
 COMMENT = re.compile(rf"{CODE}|(?P<comment>(?s:<!--.*?(?:-->|(?=<!--)|\Z)))")
@@ -56,6 +62,7 @@ class Line(NamedTuple):
     is_code: bool
 
     def refuse(self, why: str) -> NoReturn:
+        """Raises Fatal with this line's file and number."""
         raise Fatal(clean(f"{self.place}: {why}"))
 
 
@@ -77,6 +84,7 @@ class Page(NamedTuple):
 
 
 def template() -> bytes:
+    """Returns the page that a new term starts with, including the course's plan."""
     rows = [
         f"| {week} | [{topic.title}]({topic.page}) | {topic.reading} |"
         for week, _, topic in lectures.PLAN
@@ -102,6 +110,7 @@ def lines_of(path: Path) -> list[Line]:
     text = text_of(path)
 
     def blanked(match: re.Match[str]) -> str:
+        """Replaces a comment with its line breaks, so that line numbers stay."""
         if not match["comment"]:
             return match[0]
         if not match[0].endswith("-->"):
@@ -114,6 +123,7 @@ def lines_of(path: Path) -> list[Line]:
     for number, (written, public) in enumerate(pairs, 1):
         if public.startswith("```"):
             is_code = not is_code
+        # Drops a line that had only a comment, but keeps a line that was blank.
         if public.strip() or public == written:
             lines.append(Line(f"{path}:{number}", public, is_code))
     return lines
@@ -141,11 +151,13 @@ def without_empty_sections(lines: list[Line]) -> list[Line]:
 
 
 def cells_of(text: str) -> list[str]:
+    """Splits a row of a Markdown table at each | that is not escaped."""
     inner = text.strip().removeprefix("|").removesuffix("|")
     return [cell.strip().replace(r"\|", "|") for cell in re.split(r"(?<!\\)\|", inner)]
 
 
 def row_of(line: Line) -> Row:
+    """Parses a row of the schedule, or raises Fatal."""
     week, topic, reading, *surplus = *cells_of(line.text), "", ""
     if any(surplus):
         line.refuse(r"a row has three cells; within a cell, write | as \|")
@@ -155,6 +167,7 @@ def row_of(line: Line) -> Row:
 
 
 def begins_schedule(line: Line) -> bool:
+    """Returns whether a line is a table's header whose first column is "week"."""
     return not line.is_code and bool(re.match(r"(?i)[|\s]*week\s*\|", line.text))
 
 

@@ -49,6 +49,8 @@ def products_by_command(term: Term) -> dict[str, Product]:
     "gradescope DEADLINE"."""
     inputs = {}  # by lab
     for name in term.labs:
+        # The lab as it was last handed out. Its `release` is a checksum of its tests
+        # and points, and its announcement has the dates and rules.
         edition = editions.latest(term, name)
         if edition is not None:
             inputs[name] = [edition.release, publish.announcement(term, edition)]

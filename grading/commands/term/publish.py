@@ -71,7 +71,7 @@ def table_of_deadlines(term: Term, edition: Edition) -> list[str]:
         for deadline in term.deadlines_of(term.labs[edition.name])
     ]
     last = editions.latest(term, edition.name)
-    last_announcement = last.told if last else ""
+    last_announcement = last.told if last else ""  # as in the last handout
     if term.format == 1 and last_announcement and WEIGHT_TITLE not in last_announcement:
         rows = [row[:-1] for row in rows]
     head, *lines = (f"| {' | '.join(row)} |" for row in rows)
@@ -115,11 +115,13 @@ def assignment(term: Term, edition: Edition) -> dict[str, bytes]:
     graded = {test["part"] for test in edition.graded}
     parts = [part for part in edition.parts if part in graded]
     text = tree.whole_text(path, lab.read)
+    # Whether this release's page of tests has a table of the published seeds.
     has_table = lab.features.seeds_table
     text = texts.replace(text, {"points": texts.points(rows, parts, text, has_table)})
+    dates_and_rules = edition.told
     title, _, rest = text.partition("\n")
     return {
-        path: f"{title}\n\n{edition.told}\n{rest}".encode(),
+        path: f"{title}\n\n{dates_and_rules}\n{rest}".encode(),
         tree.tests_path(path): texts.tests_page(rows, parts, text, has_table).encode(),
     }
 
@@ -137,8 +139,9 @@ def run_in_copy(
     with tempfile.TemporaryDirectory(prefix="term-") as scratch:
         copy_dir = f"{scratch}/course"
         workbench.copy(root, copy_dir)
-        workbench.lay(files, copy_dir)
+        workbench.lay(files, copy_dir)  # writes the files
         process = subprocess.run(
+            # The tool ends if this process ends.
             suites.dying_with_us([sys.executable, "-B", *command]),
             cwd=copy_dir,
             env=suites.environment(LOG="", **environment),
@@ -168,6 +171,7 @@ def build_product(
     files = {
         **edition_labs.placed_tests(lab, edition, "tests"),
         **assignment(term, edition),
+        # This file gives the term's points to the student's `make test`.
         TERM_DEF: lab.read(TERM_DEF) + generate_term_def(term, edition, parts),
         "grading/release": edition.release.encode(),
     }

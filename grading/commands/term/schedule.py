@@ -3,6 +3,9 @@
 The instructor's page says which week has which topics. In a term without that page,
 the topics of the course's plan are spread over the weeks before the first deadline
 that needs them.
+
+PLAN is the course's plan: its topics in order, each with the parts of labs that need
+it. Weeks are numbered from 1, and begin on Monday. Start reading at weeks().
 """
 import collections
 import datetime
@@ -25,7 +28,8 @@ def parts_due(deadline: Deadline) -> set[str]:
     if not parts and deadline.lab.name in assignments.NAMES:
         number, form = assignments.NAMES[deadline.lab.name]
         lab = labs.LABS[int(number)]
-        parts = [part.name for part in lab.logs.get(form, lab).parts]
+        variant = lab.logs.get(form, lab)  # `logs` has the lab's forms, such as "raft"
+        parts = [part.name for part in variant.parts]
     return {part for part in parts if f"part {part}" not in deadline.lab.drop}
 
 
@@ -35,6 +39,7 @@ def needed_by(term: Term) -> dict[datetime.date, list[Topic]]:
     first_need: dict[Topic, datetime.date] = {}
     for deadline in term.deadlines:
         due = parts_due(deadline)
+        # A topic without parts is needed by every deadline.
         topics = [topic for _, parts, topic in PLAN if not parts or due & parts]
         for topic in topics:
             first_need.setdefault(topic, monday_of(deadline.due.date()))
@@ -72,10 +77,10 @@ def topics_by_week(term: Term, start: datetime.date) -> dict[int, list[Topic]]:
         unused = [number for number in unfilled if number >= first]
         # If no week is empty, the topics share one with those of an earlier deadline.
         chosen_weeks = unused[: len(topics)] if unused else unfilled[-1:]
-        for position, topic in enumerate(topics if chosen_weeks else []):
-            by_week[chosen_weeks[position * len(chosen_weeks) // len(topics)]].append(
-                topic
-            )
+        if chosen_weeks:
+            for position, topic in enumerate(topics):  # spreads them evenly
+                week = chosen_weeks[position * len(chosen_weeks) // len(topics)]
+                by_week[week].append(topic)
         first = last + 1
     return by_week
 

@@ -29,8 +29,12 @@ DROPPED = -1  # the points of a dropped test, as in grading/harness/check/term.c
 
 
 def whole_shares(total: int, weights: list[int]) -> list[int]:
-    """Splits `total` into positive integers in proportion to the weights
-    (Sainte-Lague's method)."""
+    """Splits `total` into positive integers in proportion to the weights.
+
+    This is Sainte-Lague's method: each share starts at 1, and each further unit goes to
+    the share that is furthest below its proportion. For example, 8 with the weights [3,
+    1] gives [6, 2].
+    """
     amounts = [1] * len(weights)
     for _ in range(total - len(weights)):
         quotients = [
@@ -163,6 +167,7 @@ def scale_part(
         for title, amount in current.items()
         if amount and title not in fixed
     }
+    # max() counts a dropped test, whose points are DROPPED, as 0.
     fixed_total = sum(
         max(amount, 0) for title, amount in current.items() if title in fixed
     )

@@ -24,7 +24,8 @@ def c_string(text: str) -> str:
     escaped = ""
     for byte in text.encode():
         # A question mark could begin a trigraph.
-        is_plain = 32 <= byte < 127 and byte not in b'"\\?'
+        is_printable = ord(" ") <= byte <= ord("~")
+        is_plain = is_printable and byte not in b'"\\?'
         escaped += chr(byte) if is_plain else f"\\{byte:03o}"
     return f'"{escaped}"'
 
@@ -68,7 +69,8 @@ def generate_term_def(term: Term, edition: Edition, parts: Sequence[str]) -> byt
         for test in edition.tests
         if test["part"] in parts and edition.points[test["title"]] != scheme.DROPPED
     }
-    # Whole parts are dropped by name, since `edition.tests` lacks their scenarios.
+    # A line without a suite drops a whole part. That includes the part's simulated
+    # tests, which `edition.tests` does not list.
     lines = [
         term_def_line("", part, "DROPPED")
         for part in edition.parts

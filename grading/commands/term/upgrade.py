@@ -181,6 +181,7 @@ def handout_changes(term: Term, old: Edition, new: Edition) -> list[ChangeList]:
     old_tests, new_tests = test_code(old_lab), test_code(new_lab)
     paths = before.keys() | after.keys()
     pages = {path for path in paths if path.endswith(".md")}
+    # `pieces` is keyed by the files that students write; `owned` has their stubs.
     student_files = old_lab.pieces.keys() | new_lab.pieces.keys()
     other_paths = [
         path
@@ -206,7 +207,7 @@ def handout_changes(term: Term, old: Edition, new: Edition) -> list[ChangeList]:
 def describe_upgrade(term: Term, old: Edition, new: Edition) -> Iterator[str]:
     """Yields the lines that say how the draft `new` differs from `old`."""
     old_version = edition_labs.version_of(term, old)
-    if old.course == new.course:
+    if old.course == new.course:  # the checksums of the course's sources
         yield f"lab {new.name} already has the installed version, {old_version}"
         return
     yield f"lab {new.name}: from version {old_version} to {new.version}"

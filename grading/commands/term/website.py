@@ -4,6 +4,10 @@ and the instructor's own files.
 The labs' pages come from the release that was handed out last. The home page, the
 lectures and the theme come from the installed release, so that a term that began with
 an earlier release also gets their current versions.
+
+An *edition* is a lab with the term's tests and points, as it was handed out.
+`edition.told` is the text of the dates and rules that it announced. Files maps a path
+on the site to its contents. Start reading at build().
 """
 import contextlib
 import importlib.util
@@ -101,7 +105,7 @@ def download_of(term: Term, edition: Edition) -> Path | None:
     earlier = earlier_labs_in(archive)
     if earlier is None:
         raise Fatal(f"{archive} is damaged: {advice}")
-    if earlier != "linked":
+    if earlier != "linked":  # "linked" includes earlier labs only as compiled code
         terminal.say(
             f'{archive} is not on the site: with earlier = "{earlier}", it may have '
             "solutions of earlier labs, so give it only to your class"

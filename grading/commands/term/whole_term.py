@@ -59,8 +59,9 @@ def validated_table(term: Term, roster: str | None) -> TermTable:
 def has_other_teams(new_roster: RosterFile, book: Book) -> bool:
     """Returns whether the new roster puts a student into a different team than the one
     that the deadline was graded with."""
+    graded_teams = book.people.team_history[-1]
     return any(
-        row.team and row.team != book.people.team_history[-1].name_by_uid.get(uid)
+        row.team and row.team != graded_teams.name_by_uid.get(uid)
         for uid, row in new_roster.rows.items()
     )
 
@@ -68,7 +69,7 @@ def has_other_teams(new_roster: RosterFile, book: Book) -> bool:
 def write_all_reports(term_table: TermTable) -> None:
     """Stores a new roster, and writes the reports of all deadlines."""
     new_roster = term_table.ledger.new_roster
-    report.keep(term_table.ledger, *term_table.books.values())
+    report.keep(term_table.ledger, *term_table.books.values())  # saves the journals
     for name, book in term_table.books.items():
         report.publish(term_table.ledger, book)
         if new_roster and has_other_teams(new_roster, book):
@@ -143,18 +144,18 @@ def export_deadline(book: Book, lms_name: str) -> next_step.ExportOutcome:
     has_worksheet = IMPORT_FORMATS[lms_name].is_worksheet
     if has_worksheet and is_worksheet_old(book, lms_name):
         remedies.print_confirmable_doubts(book)
-        remedies.print_remedies(book, lms_name, "")
+        remedies.print_remedies(book, lms_name, column="")
         changes.announce_deadline(book)
         return next_step.ExportOutcome(book, [])
     if has_worksheet and report_paths.is_moodle_group_work(book):
         paths = lms_import.write_import_file(lms_name, book.directory, book)
         command = next_step.export_command(book.name, lms_name)
         feedback.print_remark(f"the groups' reports need a fresh worksheet: {command}")
-        export.print_outcome(book, lms_name, "", paths)
-        changes.announce_deadline(book, os.path.basename(paths[0]))
+        export.print_outcome(book, lms_name, column="", paths=paths)
+        changes.announce_deadline(book, exporting=os.path.basename(paths[0]))
         return next_step.ExportOutcome(book, paths)
     paths = export.write_export(book, lms_name)
-    changes.announce_deadline(book, lms_name)
+    changes.announce_deadline(book, exporting=lms_name)
     return next_step.ExportOutcome(book, paths)
 
 

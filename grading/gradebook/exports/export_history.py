@@ -46,7 +46,7 @@ from grading.support.errors import Fatal
 from grading.support.storage import write_whole
 
 JSON_FORMAT = 2
-ZERO = normalize_cell("0")
+ZERO = normalize_cell("0")  # "0.00"
 
 Cells = dict[str, str]  # normalized values, by the student's id in the LMS
 
@@ -92,6 +92,7 @@ class ColumnHistory:
     def last_exported(self, student_id: str) -> str:
         """Returns the student's value in the last file that has one, or ""."""
         for file in reversed(self.files):
+            # UNKNOWN stands for a value that an old version did not keep.
             if file.get(student_id, UNKNOWN) != UNKNOWN:
                 return file[student_id]
         return ""

@@ -4,6 +4,9 @@ The course system (LMS) shows the feedback where the HTML report does not fit, s
 in the comment column of Moodle's grading worksheet:
 
     36 of 40 points; part I: 20 of 20; part II: 16 of 20; not passed: ...
+
+A Book has one deadline's grades. A Result has a submission's test outcomes, and a Score
+its points. An *override* is the instructor's change of a test's points.
 """
 import html
 import sys
@@ -33,14 +36,16 @@ def failed_test_names(result: Result) -> list[str]:
     """Returns the names of the tests that failed; [] if the code does not compile."""
     if not result.built:
         return []
-    return [
-        test.name for test in result.tests if result.outcomes[test.title].word == "fail"
-    ]
+    status_by_title = {
+        title: outcome.word for title, outcome in result.outcomes.items()
+    }
+    return [test.name for test in result.tests if status_by_title[test.title] == "fail"]
 
 
 def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
     """Returns a student's feedback as lines: the total, the points by part, the failed
     tests, the overrides and the notes."""
+    # Removes the details of hidden tests that the setting `reveal` keeps secret.
     result = hidden_tests.masked(result, book.reveal)
     lines = [f"{outcomes.points_of_maximum(score.total, score.maximum)} points"]
     if result.built:
@@ -51,8 +56,9 @@ def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
         ]
     failed = failed_test_names(result)
     if failed:
-        lines.append(f"not passed: {first(failed, FAILED_TESTS_MAX)}")
-    grade = book.grades_by_submission[result.name][0]
+        listing = first(failed, FAILED_TESTS_MAX)  # such as "a, b and 3 more"
+        lines.append(f"not passed: {listing}")
+    grade = book.grades_by_submission[result.name][0]  # the team shares its overrides
     override_by_title = grade.applied.tests
     for test in result.tests:
         if test.title in override_by_title:

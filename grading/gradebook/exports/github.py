@@ -6,6 +6,9 @@ GITHUB_STEP_SUMMARY names.
 
 GitHub shows ten errors per step. A line of a submission's output could be a workflow
 command, so all such text is escaped and never starts a line.
+
+A Result has a submission's test outcomes, and a Score its points. `outcome.word` is a
+test's status, such as "pass", and `outcome.why` explains it if no run does.
 """
 import os
 import re

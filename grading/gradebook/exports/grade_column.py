@@ -62,7 +62,7 @@ def without_status(cell: str) -> str:
     status = UNGRADED_STATUS.fullmatch(cell)
     if status is None:
         return cell
-    return status[1] or ""
+    return status[1] or ""  # the 30 in "Needs Grading(30)"
 
 
 class GradeColumn:
@@ -111,6 +111,7 @@ class GradeColumn:
         exact, rounded = parse_number(points), parse_number(cell)
         if self.maximum_column < 0 or exact is None or rounded is None:
             return False
+        # The group is the maximum's decimals; the empty alternative always matches.
         decimals = re.search(r"[.,](\d+)$|$", row[self.maximum_column])
         assert decimals is not None
         last_digit = 10 ** -len(decimals[1] or "")  # 0.01 for a maximum of 40.00
@@ -136,15 +137,15 @@ def roster_table(book: Book, lms: ImportFormat) -> Table:
     """Returns the roster's table. Raises Fatal if there is no roster, or if it does not
     come from this LMS."""
     remedy = f"{lms.how_to_download}, and pass it with --roster"
-    class_list = book.people.current_roster
-    if class_list is None:
+    roster = book.people.current_roster
+    if roster is None:
         raise Fatal(f"there is no roster: {remedy}")
-    table = class_list.table
+    table = roster.table
     if table.column(*lms.id_columns) < 0:
-        raise Fatal(f'{class_list.path} has no column "{lms.id_columns[0]}": {remedy}')
+        raise Fatal(f'{roster.path} has no column "{lms.id_columns[0]}": {remedy}')
     for title in lms.required_columns:
         if table.column(title) < 0:
-            raise Fatal(f'{class_list.path} has no column "{title}": {remedy}')
+            raise Fatal(f'{roster.path} has no column "{title}": {remedy}')
     if lms.is_worksheet and not book.people.own_roster:
         raise Fatal(
             f"lab {book.name} needs its own roster: {remedy} "
@@ -154,7 +155,13 @@ def roster_table(book: Book, lms: ImportFormat) -> Table:
 
 
 def title_pattern(lab: str, requested_title: str) -> str:
-    """Returns the pattern of the titles that may be the lab's column."""
+    """Returns the pattern of the titles that may be the lab's column.
+
+    lab   requested_title   matches, for example
+    2     ""                "Lab 2 (4711)", "laboratory_02"
+    2     "Paxos"           "Paxos (4711)", "Paxos Points Grade <...>"
+    2     "4711"            "Paxos (4711)", "Paxos |4711"
+    """
     if not requested_title:
         name = lab.replace("-", r"[ _,:-]*(part )?")  # "Lab 1, part A" for 1-a
         return rf".*\blab(oratory)?[ _-]*0*{name}\b.*"
@@ -167,6 +174,7 @@ def title_pattern(lab: str, requested_title: str) -> str:
 
 def assignment_titles(table: Table, lms: ImportFormat) -> list[str]:
     """Returns the titles of the columns that could take points."""
+    # The titles of the columns that describe the student, such as names and ids.
     student_columns = {*people.KNOWN, *people.FIRST, "section", "notes"}
     return [
         title

@@ -27,7 +27,8 @@ def failure_text(result: Result, test: Test) -> str:
     if outcome.why:
         return outcome.why
     if not run:
-        return outcome.word
+        return outcome.word  # the status, such as "not run"
+    # "block" is the test's full output about the failure; "message" is its summary.
     return run["block"].strip("\n") or run["message"]
 
 
@@ -36,17 +37,18 @@ def entry_of_test(result: Result, score: Score, test: Test) -> dict[str, typing.
     tests_of_part = [other for other in result.tests if other.part == test.part]
     order = tests_of_part.index(test) + 1
     outcome = result.outcomes[test.title]
-    output = test.claim
+    has_passed = outcome.word == "pass"
+    output = test.claim  # the sentence that says what the test checks
     if test.section:
         output += f" (section {test.section})"
-    if outcome.word != "pass":
+    if not has_passed:
         output += "\n\n" + failure_text(result, test)
     return {
         "name": clean(test.name),
         "number": f"{test.part}.{order}",
         "score": score.tests[test.title],
         "max_score": test.points,
-        "status": "passed" if outcome.word == "pass" else "failed",
+        "status": "passed" if has_passed else "failed",
         "output": clean(output)[:OUTPUT_MAX],
         "tags": [test.part],
     }
@@ -64,14 +66,16 @@ def entry_of_manual_item(score: Score, item: str) -> dict[str, typing.Any]:
 
 def overview(result: Result, score: Score) -> str:
     """Returns the text that Gradescope shows above the tests."""
+    graded_paths = result.taken
+    # first() joins up to LISTED_MAX names, and counts the others.
     lines = [
         f"{result.title}, graded {result.graded}",
         *dict.fromkeys(notes(result, score) + result.not_checked),
-        f"graded: {first(result.taken, LISTED_MAX) or 'nothing'}",
+        f"graded: {first(graded_paths, LISTED_MAX) or 'nothing'}",
     ]
     if result.ignored:
         lines.append(f"not used: {first(result.ignored, LISTED_MAX)}")
-    if result.taken and not result.built:
+    if graded_paths and not result.built:
         lines += [
             "",
             compiler_errors.summarize_build_log(result.build_log)[:OUTPUT_MAX],

@@ -18,7 +18,8 @@ UNGRADED_STATUS = re.compile(
 
 
 class ImportFormat(typing.NamedTuple):
-    """One LMS's import format. Columns are named by lower-case English titles."""
+    """One LMS's import format. The *importer* is the part of the LMS that reads the
+    file. Columns are named by lower-case English titles."""
 
     how_to_download: str  # tells the instructor how to get the roster
     id_columns: tuple[str, ...]  # the importer identifies students by one of these
@@ -42,6 +43,7 @@ class ImportFormat(typing.NamedTuple):
 
     def accepts_roster(self, roster: Table) -> bool:
         """Returns whether a roster has the columns that the importer requires."""
+        # Table.column() returns a negative index if no column has one of the titles.
         if roster.column(*self.id_columns) < 0:
             return False
         return all(roster.column(title) >= 0 for title in self.required_columns)

@@ -3,6 +3,9 @@
 A failed test is a `failure`, one that was not judged an `error`, and one that
 was not run `skipped`. A test that passed when it was repeated has a
 `flakyFailure`. If the grade is in doubt, the suite's output says so.
+
+A test may have several *runs*, and result.run_of() returns the one that decided its
+outcome. A run has a "verdict", a short "message", and the full output in "block".
 """
 import xml.etree.ElementTree as ET
 
@@ -13,7 +16,8 @@ from grading.results.results import Result, Test
 from grading.support.text import clean
 
 TEXT_MAX = 4000  # characters of a name or message
-# The XML element for each outcome of a test other than a pass.
+# The XML element for each status (Outcome.word) other than "pass". "infrastructure"
+# means that the grading machine failed.
 ELEMENTS = {"fail": "failure", "infrastructure": "error", "not run": "skipped"}
 
 

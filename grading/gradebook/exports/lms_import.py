@@ -10,6 +10,17 @@ whose points change. If the roster has a different grade, that grade is kept, un
 export_history.py is sure that an earlier export wrote it. A student whose grade is in
 doubt gets no row either, and is named in a remark.
 
+A student's cell has a *value*, which the roster shows, and a *meaning*, which is the
+exported points that the value stands for:
+
+    the cell                           value     meaning
+    shows the exported points          "37.25"   "37.25"
+    is rounded, or has a deduction     "37.00"   "37.25"
+    has a 0 for missing work           "0.00"    ""
+
+RosterCells.value_in(row) and value_of(uid) both return the value, and meaning_of(row)
+returns the meaning.
+
 A `uid` identifies a student within the gradebook, and a `student_id` within the LMS.
 
 Read next: import_formats.py, grade_column.py, roster_cells.py.
@@ -242,7 +253,16 @@ class ImportFile:
             self.book.lms_late_shares[grade.person.uid] = share if is_in_lms else None
 
     def _add_points(self, grade: Grade, score: Score, row: list[str]) -> None:
-        """Adds a student's row, unless it would overwrite a grade that was typed in."""
+        """Adds a student's row, unless it would overwrite a grade that was typed in.
+
+        The first case that fits the student's cell decides:
+
+            the cell                                       outcome
+            equals the points only after a deduction       a warning, and no row
+            stands for the points (`is_in_lms`)            _add_row()
+            is empty, or came from an earlier export       _add_row()
+            may have been typed in                         a warning, and no row
+        """
         student_id, uid = self.cells.student_id(row), grade.person.uid
         cell = without_status(row[self.column.index])
         points = self.column.format_score(row, score)
@@ -253,7 +273,8 @@ class ImportFile:
         is_in_lms = is_zero or self.cells.meaning_of(row) == normalize_cell(points)
         self._record_late_deduction(grade, score, row, is_in_lms)
         self.scales.add((score.maximum, self.column.maximum(row) or score.maximum))
-        if cell_equals_points and self.cells.meaning_of(row) and not is_in_lms:
+        stands_for_other_points = bool(self.cells.meaning_of(row)) and not is_in_lms
+        if cell_equals_points and stands_for_other_points:
             self._remark(IMPORT_IGNORED, grade, points)
         elif is_in_lms or origin in (Origin.EMPTY, Origin.EXPORTED):
             self._add_row(grade, score, row, is_in_lms)
@@ -279,8 +300,12 @@ class ImportFile:
     ) -> None:
         """Adds a student's row, unless importing it would change nothing.
 
-        is_in_lms: the roster has these points. An old roster is not proof, since other
-        points may have been imported after its download.
+        The row is left out only if all of these hold:
+
+        - The roster has these points (`is_in_lms`).
+        - No other points can have been imported since its download (`is_current`).
+        - The cell has no status such as "Needs Grading" (`is_graded`).
+        - The comment stays the same.
         """
         student_id = self.cells.student_id(row)
         points = self.column.format_score(row, score)
@@ -304,7 +329,8 @@ class ImportFile:
         are a 0 that the LMS may skip."""
         cell = self.cells.value_in(row)
         meaning = self.cells.meaning_of(row)
-        if cell != meaning and not meaning:
+        is_zero_for_missing_work = cell != "" and meaning == ""
+        if is_zero_for_missing_work:
             self._remark(ZERO_REPLACED, grade)
         elif cell != meaning and self.cells.may_have_deduction(grade):
             self._remark(TAKEN_FOR_DEDUCTION, grade, format_number(parse_number(cell)))

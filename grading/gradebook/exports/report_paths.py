@@ -8,6 +8,9 @@ Moodle gives this file to Ann:
 
 A report contains its authors' code, so it must not reach anyone else. This module also
 detects the cases in which it might. report_zip.py writes the zip.
+
+A Book has one deadline's grades, and a Result is one graded upload. A uid identifies a
+student. An attempt's *members* are its uploaders and their teammates.
 """
 import collections
 import io
@@ -35,8 +38,11 @@ class FileNaming(typing.NamedTuple):
 
 NAMING = {
     # Canvas shows a report under the name of the file that was handed in.
+    # Its names look like amesann_901_5001_lab2.tar.gz.
     "canvas": FileNaming(r"[^/]*?(?:_\d+|anon_[^_/]+)_\d+_[^/]+", "{name}"),
+    # Such as "901-77 - Ann Ames - Oct 12, 2026 905 AM".
     "brightspace": FileNaming(r"\d+-\d+ - [^/]+ [AP]M", "{name}/{report}"),
+    # Such as Ames_Ann_aames_901.
     "ilias": FileNaming(r"[^/]+_[^_/]+_\d+", "multi_feedback/{name}/{report}"),
 }
 # The systems that can hand out reports.
@@ -94,7 +100,7 @@ def paths_of_upload(lms_name: str, result: Result, report_name: str) -> list[str
     # The submission's name may follow directories, and precede the name of a file.
     pattern = rf"(?:.*/)?({naming.submission_pattern})(?:(/| - ).*)?"
     paths = []
-    for uploaded_path in result.path.split(JOIN):
+    for uploaded_path in result.path.split(JOIN):  # an upload may have several files
         match = re.fullmatch(pattern, uploaded_path)
         if match:
             path = naming.report_template.format(name=match[1], report=report_name)
@@ -182,6 +188,7 @@ def would_reach_teammates(lms_name: str, book: Book, result: Result) -> bool:
     """Returns whether the report is for only some members, but its path is the team's.
     Only Moodle's individual assignments have a path for each member."""
     attempt = book.counted_attempt(result).attempt
+    # `copied_for` has the members whom the report is for; it is empty if it is for all.
     if len(attempt.copied_for) in (0, len(attempt.members)):
         return False
     return lms_name != "moodle" or is_moodle_group_work(book)
@@ -194,7 +201,8 @@ def shared_uploads(lms_name: str, book: Book) -> set[int]:
         return set()
     teams_by_upload = collections.defaultdict(set)
     for attempt in book.attempts:
-        teams_by_upload[attempt.result.upload].add(frozenset(attempt.members))
+        upload_number = attempt.result.upload  # 0 if the LMS gives none
+        teams_by_upload[upload_number].add(frozenset(attempt.members))
     return {
         upload for upload, teams in teams_by_upload.items() if upload and len(teams) > 1
     }

@@ -10,6 +10,10 @@ records what each zip contained.
 
 A report is left out if its grade is in doubt, or if it could reach anyone but its
 authors (report_paths.py).
+
+A Book has one deadline's grades. Each submission that counts has a Result, with its
+test outcomes, and a Score. A *doubt* is a reason to withhold a grade. Its *evidence* is
+a sign in a roster or download, such as an upload that is not graded.
 """
 import collections
 import io
@@ -60,7 +64,8 @@ def is_in_another_section(book: Book, result: Result) -> bool:
     uids = {grade.person.uid for grade in book.grades_by_submission[result.name]}
     if not roster:
         return False
-    are_enrolled = uids <= book.people.rows.keys()
+    in_any_roster = book.people.rows.keys()  # of this deadline
+    are_enrolled = uids <= in_any_roster
     return are_enrolled and roster.rows.keys().isdisjoint(uids)
 
 
@@ -80,6 +85,7 @@ class DeliveryState:
         self.follows_upload = is_zip_deleted and bool(self.in_zip)
         # The reports that still wait in the last zip.
         self.undelivered = {} if is_zip_deleted else self.in_zip
+        # The export that follows replaces the last zip too.
         self._replace_zip({}, is_zip_deleted)
 
     def _replace_zip(self, reports: dict[str, str], was_uploaded: bool) -> None:

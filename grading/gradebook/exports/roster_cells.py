@@ -71,7 +71,7 @@ class RosterCells:
         if grade is None or not grade.attempts:
             return False
         last_upload = grade.attempts[-1].upload.result
-        if not last_upload.late:
+        if not last_upload.late:  # the LMS's own mark
             return False
         return submission_names.system_of(last_upload.path) == "Canvas"
 
@@ -88,12 +88,21 @@ class RosterCells:
             self.meanings[student_id] = meaning
             if meaning != self.value_in(row):
                 reinterpreted[student_id] = [self.value_in(row), meaning]
-        self.history.shown = reinterpreted
+        self.history.shown = reinterpreted  # the next download is compared with these
         self.is_new_download = self.history.read_download(self.meanings, fingerprint)
 
     def _find_meaning(self, grade: Grade | None, row: list[str]) -> str:
-        """Returns the exported value that a student's cell stands for, or else the cell
-        itself. A 0 for missing work is like an empty cell."""
+        """Returns the exported value that a student's cell stands for.
+
+        The first case that fits decides:
+
+            the cell                                  its meaning
+            shows the last export's points, rounded   those points
+            has a 0 for missing work                  "", like an empty cell
+            is the same as in the last download       its meaning at that time
+            has dropped, and the work was late        the last export's points
+            has any other value                       that value
+        """
         student_id = self.student_id(row)
         cell = self.value_in(row)
         exported = self.history.last_exported(student_id)

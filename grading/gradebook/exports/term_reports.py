@@ -4,7 +4,8 @@
     TERM/term.csv     the same numbers, for a spreadsheet
     the terminal      the output of `grade term table`
 
-term_table.py computes the table.
+term_table.py computes the table. It has a Book with the grades of each graded deadline.
+A *free day* is a late day without a penalty.
 """
 import datetime
 import os
@@ -43,14 +44,17 @@ def source_files(book: Book) -> list[SourceFile]:
     """Returns the files that a deadline's grades rest on: each submission's last
     download, oldest first, and then the roster."""
     last_download = {}  # by the submission's name
+    # An arrival is one reading of a download. Its labels, such as ann@3fa2c1, name the
+    # attempts in it.
     for arrival in book.received_attempts.arrivals:
         if not arrival.paths:
             continue
         for label in arrival.labels:
             name, _, _hash = label.rpartition("@")
-            last_download[name] = SourceFile(arrival.paths[0], arrival.seen)
+            last_download[name] = SourceFile(arrival.paths[0], time=arrival.seen)
     files = sorted(set(last_download.values()), key=lambda file: file.time)
     if roster := book.people.current_roster:
+        # A term's first roster may have the time 0; its file's time is used then.
         time = roster.event.time or roster.event.saved_ns / 1e9
         files.append(SourceFile(roster.path, time))
     return files
@@ -134,12 +138,13 @@ def student_html(table: TermTable, row: StudentRow) -> str:
 def deadline_html(table: TermTable, deadline: Deadline) -> str:
     """Renders a row with a deadline's name, due date and weight."""
     name = deadline.name
+    due_text = datetimes.said(deadline.due)  # "Monday, 12 October 2026, 23:59 CEST"
     if name in table.books:
         title = f'<a href="grades/lab{name}/index.html">lab {name}</a>'
     else:
         title = f"lab {name}: not graded yet"
     return (
-        f"<tr><td>{title}</td><td>{datetimes.said(deadline.due)}</td>"
+        f"<tr><td>{title}</td><td>{due_text}</td>"
         f"{class_page.number_cell(table.weights[name])}</tr>"
     )
 
@@ -186,9 +191,8 @@ def shown_total(table: TermTable, row: StudentRow) -> shown_grades.ShownGrade:
     facts |= table.summands(row)
     facts[shown_grades.DOUBT_KEY] = first_doubt_in(row)
     name = table.roster.display_name(row.person)
-    return shown_grades.ShownGrade(
-        name, format_number(row.total, "unknown"), "100", facts
-    )
+    percent = format_number(row.total, "unknown")
+    return shown_grades.ShownGrade(name, points=percent, most="100", facts=facts)
 
 
 def publish(table: TermTable, exporting: str = "") -> None:
@@ -200,4 +204,4 @@ def publish(table: TermTable, exporting: str = "") -> None:
     write_whole(f"{term_dir}/index.html", html_page(table))
     write_whole(f"{term_dir}/term.csv", csv_file(table))
     totals = {uid: shown_total(table, row) for uid, row in table.rows.items()}
-    changes.announce(term_dir, totals, "total: ", exporting)
+    changes.announce(term_dir, totals, prefix="total: ", exporting=exporting)

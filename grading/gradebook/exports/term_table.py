@@ -10,7 +10,7 @@ Work that was not handed in counts as 0. If a grade is in doubt, which means tha
 withheld until the instructor decides, the total is unknown.
 
 A Book has one deadline's grades, and a uid identifies a student in all books.
-term_reports.py shows the table.
+`grade.counted` is the attempt that counts, or None. term_reports.py shows the table.
 """
 import dataclasses
 
@@ -148,6 +148,7 @@ class TermTable:
             points = grades[name].final_points
             if points is None:
                 return None
+            # The share of the maximum that Canvas shows after its deduction, if any.
             lms_share = self.books[name].lms_late_shares.get(person.uid)
             share = points / self.maximums[name] if lms_share is None else lms_share
             weighted_sum += weight * share
@@ -225,6 +226,7 @@ class TermTable:
             if cell:
                 fact = f'lab {name}: the roster has "{cell}"'
                 return OTHER_GRADE.format(fact=fact, then="or empty the cell")
+            # None means that Canvas may deduct, but has not got the points yet.
             if book.lms_late_shares.get(row.person.uid, 0) is None:
                 return f"lab {name}: {DEDUCTION_UNKNOWN}"
         return ""
@@ -235,7 +237,14 @@ class TermTable:
         attempt."""
         term_dir = self.ledger.term_dir
         no_attempts = ReceivedAttempts(self.ledger.journals[term_dir], TERM_TOTAL, [])
-        book = Book(TERM_TOTAL, self.roster, LateRules(), None, term_dir, no_attempts)
+        book = Book(
+            lab=TERM_TOTAL,
+            people=self.roster,
+            rules=LateRules(),
+            deadline=None,
+            directory=term_dir,
+            received_attempts=no_attempts,
+        )
         for uid, row in self.rows.items():
             if self._is_incomplete(row.person):
                 continue

@@ -10,6 +10,9 @@ A submission's *owners* are those who handed it in. They are found in this order
 The submission then counts for the team that its owners were in when the grader received
 it. Whatever is unclear is recorded in the DeadlinePeople, so that the affected grades
 are withheld. A *label* identifies an attempt, and a *uid* a person.
+
+Teams may change during a deadline, so `team_history` has a *version* of them for each
+change. A submission's `keys` are the stable ids of its authors, such as logins.
 """
 import collections
 import typing
@@ -48,7 +51,7 @@ class Attribution:
     ) -> None:
         self.people = deadline_people
         self.received = received
-        self.who = deadline_people.who
+        self.who = deadline_people.who  # the entries of who.csv
         self.team_history = deadline_people.team_history
         # By label: the version of the teams that an upload was handed in with.
         self._teams_at_upload: dict[str, Teams] = {}
@@ -108,6 +111,7 @@ class Attribution:
             for roster in self.people.rosters
             if roster.event.command == "report"
         ]
+        # Versions up to 7.0 stored the author of each attempt; that choice stands.
         legacy_owners = self.people.legacy_state.owners
         if result.label in legacy_owners and not correction_times:
             uid = self.people.registry.current_uid(legacy_owners[result.label])
@@ -136,7 +140,8 @@ class Attribution:
         return owners
 
     def _check_for_group(self, author: Author, uploader: Person) -> None:
-        """Records the author's name if it may be a group that no roster shows."""
+        """Adds the author's name to `suspected_groups` if it may be a group that no
+        roster shows."""
         has_team = any(version.name_of(uploader.uid) for version in self.team_history)
         is_suspect = may_be_group(author, uploader) and not has_team
         if is_suspect and author.name not in self.people.suspected_groups:
@@ -281,6 +286,7 @@ class Attribution:
             )
             self.people.strangers[stranger.uid] = stranger
             author_id = people.first_of(author.ids) or result.name
+            # "?" marks a stranger. The journal stores this name, so it must not change.
             journal_names.setdefault(stranger.uid, f"?{author.name} {author_id}")
             strangers.append(stranger)
         return strangers
@@ -294,8 +300,8 @@ class Attribution:
         return teams.teams_since(self.team_history, time) + self.team_history[::-1]
 
     def _credit(self, result: Result, owners: list[Person]) -> Credit:
-        """Returns the team for which an upload counts, and records if that team has
-        changed since."""
+        """Returns the team for which an upload counts. If that team has changed since,
+        also records the affected people in `people.regrouped`."""
         first_owner = owners[0].uid
         if len(self.team_history) == 1 or first_owner not in self.people.by_uid:
             return Credit(owners, self.people.with_teammates(owners))

@@ -11,7 +11,8 @@ Moodle's participant number, else by name. A name is not enough in two cases:
   are *contested*, and who.csv must decide.
 
 The *shape* of an id says whether it looks like a number, an address or a login.
-attribution.py turns the matches into owners.
+A *key* is an id in normal form, and person.fits(name) says whether a name can be that
+person's. attribution.py decides from the matches for whom each submission counts.
 """
 import collections
 import dataclasses
@@ -51,13 +52,13 @@ class Author:
     @property
     def is_alone(self) -> bool:
         """Whether the submission names no other author."""
-        return len(self.result.named) == 1
+        return len(authors_of(self.result)) == 1
 
     @property
     def system(self) -> str:
         """The LMS's name, the --names pattern, or "" if unknown."""
-        if self.result.names:  # the instructor has passed a pattern for file names
-            return self.result.names
+        if file_name_pattern := self.result.names:  # from --names
+            return file_name_pattern
         return submission_names.system_of(self.result.path)
 
     @property
@@ -114,6 +115,7 @@ class Claim:
 
 def authors_of(result: Result) -> list[Author]:
     """Returns the authors that a submission names."""
+    # Result.named has a list for each author: [name, ids..., the submission's name].
     return [Author(result, name, ids) for name, *ids, _submission in result.named]
 
 

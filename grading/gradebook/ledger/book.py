@@ -9,7 +9,8 @@ Ledger.book() returns a filled Book. There are two ways to read it:
 
 A *uid* identifies a person, and a *label*, such as ann@3fa2c1, identifies an attempt. A
 *doubt* is a reason to withhold a grade from the LMS (the course system, such as
-Moodle).
+Moodle). An attempt's *owners* handed it in, and its *members* are the owners and their
+teammates. `grade.counted` is the attempt that counts, with its lateness.
 """
 import collections
 import dataclasses
@@ -132,7 +133,7 @@ class Book:
         work under it."""
         uploaders: dict[str, set[str]] = collections.defaultdict(set)
         for attempt in attempts:
-            for name, *_ids in attempt.result.named:
+            for name, *_ids in attempt.result.named:  # one list for each author
                 if name in self.people.suspected_groups:
                     uploaders[name].update(attempt.owners)
         return list(uploaders.values())
@@ -188,6 +189,7 @@ class Book:
         self.replaced_attempts = [
             attempt for attempt in self.attempts if attempt.label not in labels
         ]
+        # Results with equal fields compare equal, so they are told apart by id().
         ids = {id(attempt.result) for attempt in counted}
         self.unmatched = [result for result in self.unmatched if id(result) in ids]
         self.ambiguous = [result for result in self.ambiguous if id(result) in ids]
@@ -203,7 +205,8 @@ class Book:
         return uid in self.people.enrolled_uids
 
     def _add_scored(self, team: list[Grade]) -> None:
-        """Adds the result and score that these students share."""
+        """Adds the result and score that these students share. Changes the result's
+        name, time and title to those that the reports show."""
         rated, score = team[0].counted, team[0].score
         assert rated is not None and score is not None
         result = rated.attempt.result
@@ -347,9 +350,9 @@ class Book:
         for result, _ in self.scored:
             if self.counted_attempt(result).days_late is not None:
                 continue
-            if result.uploaded:
+            if result.uploaded:  # the text of the upload's time
                 unparsed.results.append(result)
-            elif result.late:
+            elif result.late:  # the LMS's mark
                 marked.results.append(result)
             else:
                 unmarked.results.append(result)
@@ -357,8 +360,8 @@ class Book:
 
     @property
     def skipped_checks(self) -> dict[str, list[Result]]:
-        """The submissions for which the grader skipped a check, by the reason in
-        Result.unchecked."""
+        """The submissions for which the grader could not trust a check, for example
+        because the reference solution failed it too. They are keyed by the reason."""
         by_reason: dict[str, list[Result]] = {}
         for result, _ in self.scored:
             for reason in result.unchecked:
@@ -367,8 +370,8 @@ class Book:
 
     @property
     def omitted_checks(self) -> dict[str, list[Result]]:
-        """The submissions for which a check that could have cost points was left out,
-        by the sentence in Result.not_checked."""
+        """The submissions for which a check that could have cost points was left out.
+        They are keyed by a sentence such as "not checked: ..., since ..."."""
         by_label = {result.label: result for result, _ in self.scored}
         by_sentence: dict[str, list[Result]] = {}
         for result in by_label.values():

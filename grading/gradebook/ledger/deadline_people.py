@@ -8,7 +8,8 @@ two. Reports and exports reach it as `book.people`:
     team = book.people.with_teammates([ann])
 
 A *uid* identifies a person, and a *label* an attempt. A *stranger* is an author whom no
-roster lists.
+roster lists. A person's *keys* are ids such as a login or an address. Moodle's
+*participant number* identifies a student within one assignment.
 """
 import dataclasses
 from collections.abc import Iterable
@@ -42,7 +43,7 @@ class DeadlinePeople:
         self.team_history = team_history  # each version of the teams, oldest first
 
         self.rosters = enrollment.rosters_of(directory)  # oldest first
-        self.own_roster = enrollment.current_roster(directory)
+        self.own_roster = enrollment.current_roster(directory)  # of this deadline
         term_roster = enrollment.current_roster(enrollment.term_dir)
         self.current_roster = self.own_roster or term_roster  # exports fill in this one
         # By uid: the student's last row, from this deadline's rosters of all sections.
@@ -59,7 +60,7 @@ class DeadlinePeople:
         }
         self.index = self.index_by_teams[team_history[-1]]  # with today's teams
         self.by_uid = dict(self.index.by_uid)  # everyone whom a roster has ever listed
-        self.who = WhoFile(directory)
+        self.who = WhoFile(directory)  # who.csv, where the instructor names authors
         if self.current_roster:
             self.who.read(self.find_student)
 
@@ -122,7 +123,7 @@ class DeadlinePeople:
 
     def find_exact(self, text: str) -> Person | None:
         """Returns the only person with this name, id or participant number, or None."""
-        matches = self.index.find(text, [text])
+        matches = self.index.find(name=text, keys=[text])
         if matches:
             return matches[0] if len(matches) == 1 else None
         if text.isdecimal() or people.is_hidden(text):  # such as "Participant 7"
@@ -147,7 +148,7 @@ class DeadlinePeople:
         if person := self.find_exact(text):
             return person
         matches = self.index.with_short_form(text)
-        if len(matches) != 1 or self.index.find(text, [text]):
+        if len(matches) != 1 or self.index.find(name=text, keys=[text]):
             return None
         return matches[0]
 

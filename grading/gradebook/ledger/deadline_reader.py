@@ -9,6 +9,10 @@ scoring/ touches no file, so DeadlineReader hands it a DeadlineInputs with these
 
 The grades go into the deadline's Book. A *label*, such as ann@3fa2c1, identifies an
 attempt, and a *uid* identifies a person.
+
+An attempt's *owners* handed it in, and its *members* are the owners and their
+teammates. A *result* has the test outcomes of one set of files. `result.uploaded` is
+the upload's time as text, or "" if the download does not give it.
 """
 import copy
 import datetime
@@ -53,12 +57,13 @@ class DeadlineReader:
             and not self.people.is_test_student(result)
         ]
         attribution = Attribution(self.people, received)
-        self.credits = attribution.assign(self.graded + self.waiting)  # by label
+        # The owners and the members of each result.
+        self.authors_by_label = attribution.assign(self.graded + self.waiting)
 
         book.upload_times = upload_replay.legacy_times_of(book)
         self.parser = TimeParser(book.rules.zone, self._all_time_texts())
         self.replay = UploadReplay(book, self.graded + self.waiting, self.parser)
-        self.replay.run(self.credits)
+        self.replay.run(self.authors_by_label)
         self.evidence = RosterEvidence(book, self.parser)
 
     def _all_time_texts(self) -> set[str]:
@@ -77,11 +82,14 @@ class DeadlineReader:
         for result in results:
             uploads = self.book.upload_times.by_label.get(result.label, [UploadTime()])
             attempts.append(self._make_attempt(result, uploads[0]))
-            if result.uploaded:
-                continue  # this LMS gives each upload a result of its own
+            download_has_times = bool(result.uploaded)
+            if download_has_times:
+                continue  # each upload then has a result of its own
             for upload in uploads[1:]:
                 attempt = self._make_attempt(result, upload)
-                attempt.label = attempt.result.label  # it depends on the upload's time
+                # Result.label is computed from the upload's time, which the attempt's
+                # copy of the result now has. So each later upload gets a new label.
+                attempt.label = attempt.result.label
                 first_seen = max(result.seen.first, upload.received)
                 attempt.result.seen = result.seen._replace(first=first_seen)
                 attempts.append(attempt)
@@ -95,7 +103,7 @@ class DeadlineReader:
         if not result.uploaded:
             own_result.uploaded = upload.text
             own_result.late = True if upload.is_late else result.late
-        owners, members = self.credits[result.label]
+        owners, members = self.authors_by_label[result.label]
         downloaded = datetime.datetime.fromtimestamp(times.first_download(result))
         attempt = Attempt(
             result=own_result,
@@ -103,10 +111,12 @@ class DeadlineReader:
             owners=uids_of(owners),
             members=uids_of(members),
             group=self.people.group_of.get(result.label, ""),
+            # The instructor graded a single archive, and no roster has its time.
             by_hand=result.by_hand and upload == UploadTime(),
             downloaded=downloaded.astimezone(),
             is_draft=self.evidence.is_draft(uids_of(members), upload.text),
             is_inactive=result.label in self.book.received_attempts.inactive_labels,
+            # A download without a roster has had these files again.
             came_again=times.came_again(result),
         )
         was_uploaded_again = len(times.by_label.get(result.label, ())) > 1
@@ -177,6 +187,7 @@ class DeadlineReader:
             has_roster_times=bool(book.upload_times.roster_times),
             dismissed_evidence=book.history.dismissed_evidence,
             shown_bonuses=book.history.bonuses,
+            # An old version did not record which work each decision was made for.
             lacks_bases=book.history.lacks_bases,
             now=datetime.datetime.now(datetime.timezone.utc),
         )
@@ -189,7 +200,8 @@ def uids_of(people: Iterable[Person]) -> list[str]:
 def student_sort_key(scored: ScoredResult) -> tuple[str, str]:
     """Returns the key that sorts submissions by their students' names."""
     result, _ = scored
-    name = unicodedata.normalize("NFKD", result.called or result.student)
+    name_in_lms = result.called
+    name = unicodedata.normalize("NFKD", name_in_lms or result.student)
     return name.casefold(), result.name
 
 
@@ -202,5 +214,5 @@ def set_names_from_roster(
     if keys := {key for member in members for key in member.keys}:
         result.keys = sorted(keys)
     if all(owner.names for owner in owners):  # some rosters have only logins
-        result.called = result.called or result.student
+        result.called = result.called or result.student  # keeps the LMS's name
         result.student = " and ".join(owner.name for owner in owners)

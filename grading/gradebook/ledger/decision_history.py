@@ -10,6 +10,10 @@ A *key* identifies a decision from one command to the next. It consists of the
 decision's value, its student, and a number that tells duplicates apart. So an entry
 keeps its basis if it moves or gets another reason, but an entry with another value is a
 new decision.
+
+An *entry* is a decision's row in one of the instructor's files. Facts.dated has the
+attempts whose lateness an entry sets. In the journal's events, `lines` has the bases by
+key, and `people` has the facts that were shown for each person.
 """
 import collections
 import dataclasses
@@ -48,12 +52,14 @@ class DecisionHistory:
 
     @property
     def bonuses(self) -> set[str]:
-        """The ids of the bonuses last shown: see scoring/old_form_doubts.py."""
+        """The ids, such as "ann +2", of the added points that were last shown. They
+        reveal if a spreadsheet program later drops the plus sign."""
         return {bonus for facts in self.shown_facts.values() for bonus in facts.bonuses}
 
 
 def replay(journal: Journal) -> DecisionHistory:
     """Returns the history that the journal's events add up to."""
+    # Early versions did not record which work each decision was made for.
     history = DecisionHistory(lacks_bases=journal.legacy_state.has_undated_lines)
     bases: dict[str, JsonObject | None] = {}
     shown: dict[str, JsonObject | None] = {}
@@ -151,7 +157,7 @@ class BasisFinder:
 
     def __init__(self, history: DecisionHistory, journal_names: dict[str, str]) -> None:
         self.history = history
-        self.journal_names = journal_names  # how the journal knows each stranger
+        self.journal_names = journal_names  # by uid, for authors who are on no roster
         self.occurrences: collections.Counter[str] = collections.Counter()  # by key
         # The entries that depend on an attempt, each with the attempt that it names.
         self.named_attempts: dict[Decision, Attempt | None] = {}

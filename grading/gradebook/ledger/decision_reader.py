@@ -8,6 +8,9 @@ each entry is about, by their *uids*. For example, the entry `days,0,ann` become
 In overrides.csv, a student's entry changes only that student. In the other files, it
 applies to the student's whole team. An entry that names no one adds a message to
 Book.errors, so that the instructor sees all mistakes at once.
+
+The *old form* of overrides.csv is that of versions up to 8.0, in which a student's
+entry changed the whole team. A *label*, such as ann@3fa2c1, identifies an attempt.
 """
 import dataclasses
 import datetime
@@ -57,9 +60,11 @@ class DecisionReader:
         self.waiting = waiting  # those that are not; entries may name them too
         self.all_attempts = attempts + waiting
         self.names = NameResolver(book.people, self.all_attempts)
+        # Finds each decision's basis: the state of the work that it was made for.
         self.basis_finder = BasisFinder(book.history, book.people.journal_names)
         self.decisions: list[Decision] = []
-        self.with_own_manual_row: set[str] = set()  # uids
+        # The uids of the students who have a row in manual.csv to themselves.
+        self.with_own_manual_row: set[str] = set()
 
     def read_all(self, late_entries: list[late_file.LateEntry]) -> dict[str, float]:
         """Reads overrides.csv and manual.csv, and adds their entries and those of
@@ -251,8 +256,8 @@ class DecisionReader:
         """Returns an empty attempt for each student or team that handed in nothing, but
         has manual points or an overridden total. Only an attempt can carry points.
 
-        authorship_doubts: from Book.authorship_doubts(). Students who get an empty
-        attempt are removed from it.
+        authorship_doubts: by uid, why an unmatched submission may be that student's.
+        Students who get an empty attempt are removed from it.
         """
         with_work: set[str] = set()
         for attempt in self.all_attempts:
@@ -271,8 +276,11 @@ class DecisionReader:
         self, decision: Decision, person: Person, authorship_doubts: dict[str, str]
     ) -> Attempt | None:
         """Returns an empty attempt to carry the points that a decision gives to a
-        student without work. Returns None if it gives none, or the student may have
-        work."""
+        student without work, and removes that student's team from `authorship_doubts`.
+
+        Returns None if the decision gives no points, or the student may have work. An
+        override then gets a remark that it has no effect.
+        """
         gives_points = decision.gives_points_without_work
         doubt = authorship_doubts.get(person.uid, "")
         may_have_work = self.book.may_have_work(person, doubt)

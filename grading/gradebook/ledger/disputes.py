@@ -7,6 +7,10 @@ nothing. Her grade is then withheld, with one of the messages below. Start with 
 A doubt lists the ids of its *evidence*, which `grade confirm` dismisses. Doubts with
 the same cause share an id, so confirming one student settles all of them. The journal
 stores these ids, so their format must not change. A *uid* identifies a person.
+
+A *roster* is a table of the class from the course system (LMS). A *worksheet* is
+Moodle's roster for one assignment, which also has each upload's time and status. An
+attempt's *owners* handed it in, and its *members* are the owners and their teammates.
 """
 import collections
 import itertools
@@ -40,6 +44,8 @@ INHERITED_TEAMS = (
     "the teams are those of an earlier roster, but {fact}: pass `report` this "
     "deadline's teams, or a roster without teams; or `confirm` one student"
 )
+# The next two texts are the {fact} in INHERITED_TEAMS, so "their", "one" and "none"
+# refer to the teams.
 MEMBERS_UPLOADED_ALONE = "their members have handed in under their own names"
 POINTS_WITHOUT_WORK = "an entry gives points to one, and none has handed in work"
 INHERITED_TEAMS_ID = "the term's teams"  # the evidence of that doubt
@@ -54,6 +60,7 @@ NEWCOMER = (
 REVEAL_REMEDY = "reveal the identities in Moodle, and pass a new worksheet to `report`"
 ANONYMOUS_WORK = f"the work is anonymous: {REVEAL_REMEDY}"
 
+NO_UPLOAD_NUMBER = 0  # the Result.upload of an upload that the LMS has not numbered
 NAMES_SHOWN_MAX = 3  # in the doubt about a newcomer
 
 Dispute = tuple[str, Doubt]  # a student's uid, and the doubt about that student
@@ -72,7 +79,8 @@ def time_zone_disputes(
 ) -> Iterator[Dispute]:
     """Yields a doubt for each team whose worksheet contradicts the due date.
 
-    contradictions: the result of worksheet.contradictions(), by uid.
+    contradictions: by uid, phrases about the worksheet's cells that do not fit, such as
+    'its due date is "12 October 2026, 5:59 PM"'.
     """
     for uid, cells in contradictions.items():
         if cells:
@@ -170,14 +178,19 @@ def has_personal_name(book: Book, attempt: Attempt) -> bool:
 
 def contradicts_team(attempts: list[Attempt]) -> bool:
     """Returns whether a team's uploads under personal names look like individual work.
-    One upload may appear under each member's name, with one number: Canvas does that if
-    it grades a group individually."""
+
+    Canvas numbers each upload. If it grades a group individually, it lists the group's
+    one upload under each member's name, with the same number. So the attempts are group
+    work only if each shares its number with another attempt.
+    """
     uploaders = {tuple(attempt.owners) for attempt in attempts}
     if all(attempt.by_hand for attempt in attempts):
         return len(uploaders) > 1
-    numbers = collections.Counter(attempt.result.upload for attempt in attempts)
-    has_unnumbered_upload = 0 in numbers
-    has_unshared_upload = 1 in numbers.values()
+    upload_numbers = [attempt.result.upload for attempt in attempts]
+    has_unnumbered_upload = NO_UPLOAD_NUMBER in upload_numbers
+    has_unshared_upload = any(
+        upload_numbers.count(number) == 1 for number in upload_numbers
+    )
     return has_unnumbered_upload or has_unshared_upload
 
 
@@ -196,6 +209,8 @@ def evidence_against_teams(
         return MEMBERS_UPLOADED_ALONE
     if any(len(attempt.members) > 1 for attempt in attempts):
         return ""
+    # No team has handed in work. An entry that gives a member points anyway would reach
+    # teammates who may not be teammates at this deadline.
     giving_points = [
         decision for decision in decisions if decision.gives_points_without_work
     ]

@@ -7,6 +7,9 @@ left for lab 2.
 
 In a term, the count comes from the grades of the earlier deadlines. Outside a term, it
 comes from results.json in each grading directory that has the same parent.
+
+A *doubt* is a reason to withhold a grade. If an earlier grade is in doubt, the number
+of free days that are left may be too. A person's *keys* are ids such as a login.
 """
 import collections
 import datetime
@@ -59,7 +62,8 @@ def used_outside_term(book: Book, people: typing.Iterable[Person]) -> UsedFreeDa
     if not book.rules.free_days or not book.rules.due:
         return UsedFreeDays({}, {})
     labs = earlier_deadlines(book.rules.due, book.directory, book.lab)
-    return UsedFreeDays({person.uid: days_spent(person, labs) for person in people}, {})
+    days = {person.uid: days_spent(person, labs) for person in people}
+    return UsedFreeDays(days, doubts={})
 
 
 def read_results(directory: str) -> StoredJson:
@@ -101,7 +105,7 @@ def add_submissions(index: SubmissionIndex, stored: StoredJson) -> None:
         submission.pop("outcomes", None)  # saves memory
         words = {f"key {key}" for key in submission.get("keys", ())}
         words |= spellings(submission.get("student") or name)
-        words |= spellings(submission.get("called", ""))
+        words |= spellings(submission.get("called", ""))  # the name in the LMS
         for word in words:
             index.setdefault(word, []).append(submission)
 

@@ -7,6 +7,10 @@ There are three cases:
   and teams.replay() takes them from that roster.
 - Otherwise the deadline *inherits* the teams of the term's roster. These may be meant
   for another lab, so disputes.py checks them against the submissions.
+
+A *roster* is a table of the class from the course system, and a *worksheet* is Moodle's
+roster for one assignment. The *journal* is a directory's log of events. A *uid*
+identifies a student, and Teams maps each uid to a team's name.
 """
 from grading.gradebook.ledger import teams
 from grading.gradebook.ledger.teams import Teams
@@ -18,6 +22,7 @@ def legacy_state_of(enrollment: Enrollment, directory: str) -> LegacyState:
     """Returns the state of a directory before its journal began. Returns an empty state
     if the stored one came from another Moodle assignment's worksheet."""
     state = enrollment.journals[directory].legacy_state
+    # Moodle gives the students other participant numbers in each assignment.
     stored_numbers = enrollment.registry.with_current_uids(state.numbers)
     current_numbers = enrollment.participant_numbers[directory]
     if are_of_different_assignments(stored_numbers, current_numbers):
@@ -53,9 +58,11 @@ def may_be_inherited(
     state = journal.legacy_state
     if journal.withdrawn_downloads().intersection(state.downloads):
         return True
-    if state.are_terms_teams is not None:
+    if state.are_terms_teams is not None:  # the old version has recorded the answer
         return state.are_terms_teams
     rosters = enrollment.rosters_of(directory)
     if rosters and rosters[0].has_teams:
         return False
-    return team_by_uid == teams.team_names_in(enrollment.term_roster_at(0))
+    # A term's roster from before the journals began has the time 0.
+    oldest_term_roster = enrollment.term_roster_at(time=0)
+    return team_by_uid == teams.team_names_in(oldest_term_roster)

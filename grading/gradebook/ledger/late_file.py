@@ -110,6 +110,7 @@ class LateFileParser:
         self.day_first = datetimes.day_is_first(row.cells["value"] for row in rows)
         # Parse the zone first, and then the other class-wide rules: a student's date
         # needs the zone, and may take its year from the class's due date.
+        # Sorting is stable, so the second sort decides first.
         rows.sort(key=lambda row: bool(row.cells["student"]))
         rows.sort(key=lambda row: row.cells["rule"].casefold() != "zone")
         for line_number, cells in rows:
@@ -169,7 +170,7 @@ class LateFileParser:
     def parse_upload_time(self, location: str, text: str) -> datetime.datetime:
         """Parses an upload time, which needs both a date and a time of day."""
         zone = self.rules.zone
-        time = datetimes.moment(text, zone, self.day_first)
+        time = datetimes.moment(text, zone, self.day_first)  # None: not understood
         # If a time of day can be appended to the text, the text has none.
         with_time_of_day = datetimes.moment(f"{text} 23:59", zone, day_first=True)
         is_bare_date = with_time_of_day is not None

@@ -6,6 +6,10 @@ scoring/ then decides whether it could change her grade, and withholds the grade
 
 Each piece of evidence has an id, by which `grade confirm` dismisses it. The journal
 stores these ids, so their format must not change.
+
+A *roster* is a table of the class from the LMS (the course system), and a *worksheet*
+is Moodle's roster for one assignment. A *uid* identifies a student. An attempt's
+*members* are those who handed it in, its *owners*, and their teammates.
 """
 import collections
 import datetime
@@ -73,7 +77,7 @@ class RosterEvidence:
         attempt_times = collections.defaultdict(list)  # by uid
         for attempt in attempts:
             for uid in attempt.members:
-                attempt_times[uid].append(attempt.result.uploaded)
+                attempt_times[uid].append(attempt.result.uploaded)  # a time, as text
         uploads = []
         for uid in self.book.people.by_uid:
             team = self.book.people.team_uids(uid)
@@ -94,7 +98,8 @@ class RosterEvidence:
         """Returns the uploads that Gradescope's download names, but does not have."""
         by_id = {}
         for attempt in attempts:
-            for time in self._parse_all(attempt.result.history):
+            other_upload_times = attempt.result.history
+            for time in self._parse_all(other_upload_times):
                 upload_id = f"{min(attempt.owners)} at {time}"
                 by_id[upload_id] = UngradedUpload(
                     upload_id, attempt.members, doubts.UPLOAD_IN_HISTORY, time
@@ -142,6 +147,7 @@ class RosterEvidence:
     def _implied_extensions(self) -> Iterator[UncertainExtension]:
         """Yields an extension for each upload that a roster shows with less lateness
         than the due date gives."""
+        # These are the moments that Gradescope has treated as on time.
         for uid, texts in self.times.timely_moments.items():
             for time in self._parse_all(texts):
                 if self._is_past_due(uid, time):
@@ -177,6 +183,7 @@ def as_ungraded_upload(attempt: Attempt) -> UngradedUpload:
         doubts.NOT_GRADED_YET,
         attempt.time,
         number=result.upload,
+        # An old version recorded some attempts without a hash or a time.
         received=result.seen.last if result.hash else None,
         has_history=bool(result.history),
     )

@@ -7,7 +7,8 @@
     amesann@3fa2c1            those who handed in the attempt with that label
 
 The answer is a tuple of *uids*, each of which identifies one person. If a name fits no
-one or several people, the error message says what to write instead.
+one or several people, the error message says what to write instead. An attempt's
+*owners* are those who handed it in.
 """
 import collections
 import functools
@@ -59,7 +60,7 @@ class NameResolver:
             tuple(sorted(attempt.owners)): attempt
             for attempt in self._attempts_of_student(text)
         }
-        has_namesakes = len(self.people.index.find(text, [text])) > 1
+        has_namesakes = len(self.people.index.find(name=text, keys=[text])) > 1
         if len(by_owners) == 1 and (self.is_submission(text) or not has_namesakes):
             (owners,) = by_owners
             return owners
@@ -92,6 +93,7 @@ class NameResolver:
         for attempt in self.attempts:
             result = attempt.result
             words = {normalize(name) for name in names_of_student(result)}
+            # `student` is the name in the roster, and `called` that in the download.
             for word in words | spellings(result.student) | spellings(result.called):
                 attempts[word].append(attempt)
         return attempts
@@ -116,7 +118,7 @@ class NameResolver:
         """
         if ATTEMPT_LABEL.fullmatch(text):
             return f'there is no attempt "{text}", or it is withdrawn: remove the entry'
-        namesakes = self.people.index.find(text, [text])
+        namesakes = self.people.index.find(name=text, keys=[text])
         if not namesakes:
             namesakes = self.people.index.with_short_form(text)
         if len(matches) > 1 and len(matches) >= len(namesakes):
@@ -136,8 +138,8 @@ def names_of_student(result: Result) -> list[str]:
     """Returns the names by which an entry may refer to a result's student. The last one
     is the report's file name, which is unique."""
     names = (
-        result.student,
-        result.called,
+        result.student,  # the name in the roster
+        result.called,  # the name in the download
         result.id,
         f"{result.student} ({result.id or result.name})",
         stem_of(os.path.basename(result.path)),  # the first release used this one

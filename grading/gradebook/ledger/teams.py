@@ -9,7 +9,11 @@ team column changes the history in one of two ways:
 - Any other roster that is passed to `report` is a *correction*. It replaces the whole
   history, as if the teams had always been this way.
 
-Start with replay(). Students are identified by uid, and teams by team_names.key_of().
+A *worksheet* is Moodle's roster for one assignment. `roster.event.command` is the
+command that got the roster, such as "grade" or "report". It is FROM_COPY if the
+instructor has edited DIR/roster.csv instead.
+
+Start with replay().  Students are identified by uid, and teams by team_names.key_of().
 """
 import collections
 import json
@@ -97,7 +101,7 @@ def apply_roster_without_teams(history: list[Teams], roster: RosterFile) -> list
     That roster may be meant to end the teams, or only to add a student. So the teams
     are marked as inherited, which makes disputes.py check them.
     """
-    if roster.event.ends_teams:
+    if roster.event.ends_teams:  # it answered a doubt about inherited teams
         return [Teams({})]
     if len(history) > 1:
         return history

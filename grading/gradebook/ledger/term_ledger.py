@@ -10,6 +10,10 @@ Commands reach the grades through a Ledger, which returns a Book for each deadli
 The Ledger adds the command's download and roster to the journals only in memory, so its
 grades include them. If the command fails before save(), nothing has changed on disk.
 
+A *journal* is a directory's log of events. A *download* is a set of submissions from
+the course system, and a *roster* is its table of the class. DIR/roster.csv is a copy of
+the current roster; if the instructor edits it, it counts as a new one (FROM_COPY).
+
 Start with Ledger.compute_book().
 """
 import dataclasses
@@ -239,6 +243,7 @@ class Ledger:
         old roster matches graded work."""
         if new.is_worksheet and new.event.download:
             return  # it may be another section's
+        # `predecessors` has the newcomers who may be known students with a new name.
         may_be_known = self._enrolled_before | self.enrollment.predecessors.keys()
         if not may_be_known.isdisjoint(new.rows):
             return
@@ -302,7 +307,9 @@ class Ledger:
     def _people_of(
         self, directory: str, lab: str, received: ReceivedAttempts
     ) -> DeadlinePeople:
-        """Returns a deadline's people and teams, by replaying its rosters."""
+        """Returns a deadline's people and teams, by replaying its rosters. If the new
+        roster confirms that students work alone, also marks its event with
+        `ends_teams`."""
         arrival_times = [download.time for download in received.arrivals]
         first_arrival = min(arrival_times, default=self._now())
         first_teams = initial_teams.find(self.enrollment, directory, first_arrival)
@@ -361,9 +368,10 @@ class Ledger:
         attempts that are about to be graded. The book is cached."""
         pending_by_label = {result.label: result for result in pending}
         if pending_by_label or directory not in self._books:
-            stored = results.load_brief(directory, lab).values()
+            stored = results.load_brief(directory, lab).values()  # without their code
             by_label = {result.label: result for result in stored}
             for label, result in pending_by_label.items():
+                # The pending result keeps the stored one's place among the attempts.
                 by_label[label] = results.renewed(by_label.get(label), result)
             self._books[directory] = self.compute_book(
                 directory, lab, list(by_label.values())

@@ -14,6 +14,10 @@ upload.
 
 The findings go into an UploadTimes (upload_times.py). A *label* identifies a result, a
 *uid* a student, and a *group* is a team that uploads under the team's name.
+
+A *result* has the test outcomes of one set of files. `result.uploaded` is its upload
+time as text, or "" if the download does not give it. `result.seen` has the first and
+the last time at which the grader read a download with these files.
 """
 import collections
 import copy
@@ -49,7 +53,7 @@ class UploadMatcher:
         self.group_by_label: dict[str, str] = {}  # "" for an individual's upload
         # By group: the uids of everyone who was ever in it.
         self.all_members: dict[str, set[str]] = collections.defaultdict(set)
-        self.last_download = DownloadReceived(lab="", labels=[], seen=0)
+        self.last_download = DownloadReceived(lab="", labels=[], seen=0)  # none yet
         self.newest_read_time = 0.0  # when the grader read the newest download
         self.roster_time = 0.0  # when the grader received the current roster
 
@@ -68,6 +72,7 @@ class UploadMatcher:
         self.results[label].seen = Seen(seen.first, max(seen.last, download.seen))
         self.last_download = download
         self.newest_read_time = max(self.newest_read_time, download.seen)
+        # `saved` says when the archive with these files was saved.
         if label in download.saved:
             self.times.first_saved.setdefault(label, download.saved[label])
 
@@ -252,6 +257,7 @@ class UploadMatcher:
         uploaded = self.parser.parse(row.time)
         if roster.is_worksheet or row.status.late_s is None or uploaded is None:
             return ""
+        # The lateness is rounded, so `late_s` is a range of seconds.
         late_by = datetime.timedelta(seconds=row.status.late_s.start)
         return f"{uploaded - late_by:%Y-%m-%d %H:%M:%S %z}"
 

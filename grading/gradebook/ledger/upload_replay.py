@@ -5,6 +5,10 @@ any Moodle worksheet that contradicts the due date. Suppose that work is due at 
 and a worksheet calls an upload of 20:00 "2 hours late". The worksheet is then probably
 in another time zone, so none of its times is used, and disputes.py withholds the
 grades.
+
+A *roster* is a table of the class, and a *worksheet* is Moodle's roster for one
+assignment. A *label*, such as ann@3fa2c1, identifies a result, and a *uid* a student.
+The *legacy state* is what version 7.0 or earlier has stored.
 """
 from grading.gradebook.ledger import upload_times
 from grading.gradebook.ledger.attribution import Credit
@@ -32,10 +36,10 @@ class UploadReplay:
         # date.
         self.contradictions: dict[str, list[str]] = {}
 
-    def run(self, credits: dict[str, Credit]) -> None:
+    def run(self, authors_by_label: dict[str, Credit]) -> None:
         """Passes all downloads and rosters to the matcher, oldest first.
 
-        credits: the authors of each result, by label.
+        authors_by_label: who handed in each result (its `owners`), and their team.
         """
         inputs: list[DownloadReceived | RosterFile] = [
             *self.book.received_attempts.arrivals,
@@ -43,21 +47,21 @@ class UploadReplay:
         ]
         for received in sorted(inputs, key=arrival_time):
             if isinstance(received, DownloadReceived):
-                self._add_download(received, credits)
+                self._add_download(received, authors_by_label)
             elif received.is_worksheet:
                 self._add_worksheet(received)
             else:
                 self.matcher.add_roster(received, extensions={})
 
     def _add_download(
-        self, download: DownloadReceived, credits: dict[str, Credit]
+        self, download: DownloadReceived, authors_by_label: dict[str, Credit]
     ) -> None:
         """Passes each result of a download to the matcher."""
         for label in download.labels:
             if label not in self.results_by_label:
                 # The attempt is ignored, such as that of Canvas's Test Student.
                 continue
-            owners = [person.uid for person in credits[label].owners]
+            owners = [person.uid for person in authors_by_label[label].owners]
             group = self.people.group_of.get(label, "")
             self.matcher.add_download(
                 download, self.results_by_label[label], owners, group

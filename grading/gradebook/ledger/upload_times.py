@@ -8,7 +8,8 @@ Tuesday, the grader tests them once, but she has two attempts:
 
     by_label["ann@3fa2c1"] == [UploadTime("Monday, ..."), UploadTime("Tuesday, ...")]
 
-A *label* identifies a result, and a *uid* a student.
+A *label* identifies a result, and a *uid* a student. `result.seen` has the first and
+the last time at which the grader read a download with the result's files.
 """
 import copy
 import dataclasses
@@ -91,7 +92,8 @@ class UploadTimes:
     def came_again(self, result: Result) -> bool:
         """Returns whether a download has had the result since a roster last described
         it. The student may then have uploaded the same files again."""
-        if result.uploaded or result.label not in self.by_label:
+        download_has_time = bool(result.uploaded)
+        if download_has_time or result.label not in self.by_label:
             return False
         return result.seen.last > self.last_matched.get(result.label, 0)
 

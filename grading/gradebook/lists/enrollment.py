@@ -87,6 +87,7 @@ class Enrollment:
         self._select_rosters()
         self._find_enrolled()
         self._find_predecessors()
+        self._drop_vanished_predecessors()
         if self.predecessors and self._merge_as_declared():
             self._replay()  # ends: each round leaves fewer people
 
@@ -116,15 +117,17 @@ class Enrollment:
             # The first roster is also the term's.
             self.rosters_in_force.setdefault(self.term_dir, [roster])
         in_any_roster = uids_in(itertools.chain(*self.rosters_in_force.values()))
-        self.enrolled_uids = in_any_roster - self._former_uids
-        self.enrolled_uids |= uids_in(self.rosters_in_force.get(self.term_dir, []))
-        self.enrolled_uids -= dropped_by_worksheets(self.rosters)
+        in_term_roster = uids_in(self.rosters_in_force.get(self.term_dir, []))
+        # A former student stays only if the term's current roster lists that student.
+        listed = (in_any_roster - self._former_uids) | in_term_roster
+        # A worksheet can drop even a student of the term's roster.
+        self.enrolled_uids = listed - dropped_by_worksheets(self.rosters)
 
     def _put_in_force(self, roster: RosterFile) -> None:
         """Makes a roster the only one that is in force for its directory."""
         if roster.directory == self.term_dir:
             self._former_uids |= uids_in(self.rosters_in_force.get(self.term_dir, []))
-            if roster.event.command != FROM_COPY:
+            if was_passed_to_command(roster):
                 self._retire_rosters_before(roster)
         self.rosters_in_force[roster.directory] = [roster]
 
@@ -181,16 +184,23 @@ class Enrollment:
                 self._note_predecessor(newcomer, other)
 
     def _note_predecessor(self, newcomer: Person, other: Person) -> None:
-        """Records `other` as a predecessor, if the two may be one student. If no roster
-        has listed `other` since the newcomer joined, `other` is no longer enrolled."""
+        """Records `other` as a predecessor, if the two may be one student."""
+        # The registry numbers people in the order in which they joined, in `row`.
         other_joined_later = other.row > newcomer.row
         if newcomer.is_anonymous or other_joined_later:
             return
         if not may_be_same(newcomer, other):
             return
         self.predecessors[newcomer.uid].add(other.uid)
-        if self._last_listed[other.uid] < newcomer.since:
-            self.enrolled_uids.discard(other.uid)
+
+    def _drop_vanished_predecessors(self) -> None:
+        """Removes each predecessor from the current students, if no roster has listed
+        that person since the newcomer joined."""
+        for newcomer_uid, old_uids in self.predecessors.items():
+            joined = self.registry.people[newcomer_uid].since
+            self.enrolled_uids -= {
+                uid for uid in old_uids if self._last_listed[uid] < joined
+            }
 
     def _merge_as_declared(self) -> bool:
         """Merges each newcomer with a predecessor, if who.csv has the entry
@@ -248,9 +258,15 @@ class Enrollment:
         """Returns the time of the first roster that was passed to a command at or after
         `time`, or infinity if there is no such roster."""
         for roster in self.rosters:
-            if roster.event.command != FROM_COPY and roster.event.time >= time:
+            if was_passed_to_command(roster) and roster.event.time >= time:
                 return roster.event.time
         return math.inf
+
+
+def was_passed_to_command(roster: RosterFile) -> bool:
+    """Returns whether the instructor passed a roster with --roster, rather than
+    creating or editing the file DIR/roster.csv."""
+    return roster.event.command != FROM_COPY
 
 
 def uids_in(rosters: Iterable[RosterFile]) -> set[str]:

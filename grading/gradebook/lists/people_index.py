@@ -64,6 +64,7 @@ class PeopleIndex:
     def with_any_word(self, words: Iterable[str]) -> list[Person]:
         """Returns everyone whose name, id or number is one of `words`, in the roster's
         order."""
+        # Each person has another `row`, so this also removes repetitions.
         by_row = {
             person.row: person
             for word in words
@@ -80,12 +81,12 @@ class PeopleIndex:
 
     def find_by_id(self, keys: Sequence[str]) -> list[Person]:
         """Returns the people who have one of these ids."""
-        return self.find("", keys)
+        return self.find(name="", keys=keys)
 
     def with_short_form(self, text: str) -> list[Person]:
         """Returns everyone who has an id or address with this short_form()."""
-        owners = self.by_short_form.get(people.key_of(text), ())
-        by_uid = {person.uid: person for person in owners if person.uid in self.by_uid}
+        matches = self.by_short_form.get(people.key_of(text), ())
+        by_uid = {person.uid: person for person in matches if person.uid in self.by_uid}
         return list(by_uid.values())
 
     def team_members(self, name: str) -> list[Person]:
@@ -119,7 +120,9 @@ class PeopleIndex:
         """Returns the people in a joint name such as "ann+bob". Returns [] unless each
         piece of the name matches exactly one person."""
         for separator in MEMBER_SEPARATORS:
-            matches = [self.find(word, [word]) for word in re.split(separator, name)]
+            matches = [
+                self.find(name=word, keys=[word]) for word in re.split(separator, name)
+            ]
             if all(len(candidates) == 1 for candidates in matches):
                 distinct = {person.row: person for (person,) in matches}
                 return list(distinct.values())

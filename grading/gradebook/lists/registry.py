@@ -13,7 +13,11 @@ The terms used here:
     key        an id, login or address, in the normal form of people.key_of()
     number     Moodle's participant number
     row        a Person as one roster shows it; Person.row is its row number
+    ids        a person's keys by their kind, such as {"login": {"ann"}}
     stranger   an author of a submission whom no roster lists
+
+For a person of the registry, Person.row is instead the order in which people were
+added.
 """
 import collections
 from collections.abc import Callable, Container
@@ -51,7 +55,10 @@ class PersonRegistry:
     def _add_legacy_person(self, uid: str, fields: JsonObject) -> None:
         """Adds a person whom an old version has stored."""
         keys, names = set(fields["keys"]), set(fields["names"])
-        person = self._add(uid, Person(0, fields["name"], fields["id"], keys, names))
+        person = self._add(
+            uid,
+            Person(row=0, name=fields["name"], id=fields["id"], keys=keys, names=names),
+        )
         person.ids = {kind: set(ids) for kind, ids in fields["ids"].items()}
         if person.is_anonymous:
             self._uid_by_signature[f"#{person.id}"] = uid
@@ -99,7 +106,7 @@ class PersonRegistry:
             person = self._absorb_row(row, matched.get(row.row))
             roster.rows[person.uid] = row
             if row.row not in matched:
-                person.since = roster.event.time
+                person.since = roster.event.time  # when the student joined
         self._match_numbers(roster)
 
     def _warn_if_ambiguous(self, row: Person, roster: RosterFile) -> None:

@@ -9,6 +9,9 @@ has one of the titles in people.KNOWN:
 
 registry.py then finds the person in each row. It gives each person a *uid*, which stays
 the same in all rosters.
+
+The *journal*, a directory's log, records each roster as a RosterReceived event. A
+*decision file* is one of the CSV files in which the instructor changes grades.
 """
 import dataclasses
 import functools
@@ -61,7 +64,8 @@ class RosterFile:
     @functools.cached_property
     def is_worksheet(self) -> bool:
         """Whether this is Moodle's grading worksheet, which is for one assignment."""
-        return self.table.column(*people.NUMBER) >= 0
+        participant_number_column = self.table.column(*people.NUMBER)  # -1 if absent
+        return participant_number_column >= 0
 
     @property
     def is_anonymous(self) -> bool:

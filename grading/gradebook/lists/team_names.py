@@ -38,8 +38,8 @@ PLACEHOLDERS = {
     "ungrouped",
 }
 SPREADSHEET_ERROR = re.compile(r"#(REF!|VALUE!|NAME\?|NUM!|DIV/0!|ERROR!)")
-# Earlier releases took placeholders for teams, and may have renamed them with
-# former_name().
+# Matches what former_name() appends. Earlier releases took a placeholder for a team, so
+# they may have stored a name such as "N/A before", which is a placeholder too.
 FORMER_SUFFIX = re.compile(r" before( that)*$")
 
 
@@ -62,17 +62,20 @@ def key_of(name: str) -> str:
     """Returns the same key for all spellings of a team, and "" for no team."""
     if is_placeholder(name):
         return ""
-    plain = people.OPTIONAL.sub("", unicodedata.normalize("NFKD", name))
-    return "".join(plain.casefold().split())
+    decomposed = unicodedata.normalize("NFKD", name)  # splits accents from letters
+    without_accents = people.OPTIONAL.sub("", decomposed)
+    return "".join(without_accents.casefold().split())
 
 
-def former_name(team: str, taken: set[str]) -> str:
-    """Returns an unused name, such as "Red before", for the remaining members of an
-    earlier team.
+def former_name(team: str, taken_keys: set[str]) -> str:
+    """Returns an unused name for the remaining members of an earlier team.
 
-    taken: the keys of the names that are in use.
+    For the team "Red", that is the first unused one of "Red before", "Red before that",
+    "Red before that that", and so on.
+
+    taken_keys: the keys of the names that are in use.
     """
     name = f"{team} before"
-    while key_of(name) in taken:
+    while key_of(name) in taken_keys:
         name += " that"
     return name

@@ -11,7 +11,9 @@ things from it:
   downloader's profile, which the file does not name. But an upload's time minus its
   lateness gives Moodle's due date, which must agree with the term's.
 
-Students are identified by uid (registry.py).
+Students are identified by uid (registry.py). `row.status.late_s` is a row's lateness in
+seconds. It is a range, since Moodle rounds it, or None if the status has no amount.
+datetimes.moment() parses a time, and returns None if it does not understand the text.
 """
 import datetime
 import re
@@ -69,6 +71,7 @@ def due_date_column(table: Table) -> int:
     if column >= 0:
         return column
     status = table.column("status")
+    # The order is: status, first day, due date, cut-off date, and group or grade.
     has_three_date_columns = table.column("group", "grade") == status + 4
     if status >= 0 and has_three_date_columns:
         return status + 2  # the second of those columns
@@ -121,7 +124,7 @@ def fits_due_date(
     earliest_upload = uploaded.timestamp()
     latest_upload = earliest_upload + MINUTE_S
     late_s = row.status.late_s
-    if late_s is None:
+    if late_s is None:  # late by an unknown amount, so any earlier due date fits
         return may_match_due_date(0, latest_upload, rules) and uploaded >= rules.due
     return may_match_due_date(
         earliest_upload - late_s.stop, latest_upload - late_s.start, rules

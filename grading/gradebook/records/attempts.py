@@ -10,7 +10,12 @@ grader stores a Result for each attempt that it has tested. This module joins th
     only withdrawn  yes or no      ignored
 
 An *arrival* is one occasion on which the grader read a download: a DownloadReceived
-event. The same attempt may arrive many times.
+event. The same attempt may arrive many times. `arrival.seen` is the time of that
+reading, and `result.seen` has the first and the last such time.
+
+An attempt's *identity* is the journal's record of it, a dictionary. In it, "people" has
+the authors, "uploaded" the upload's time as text, and "history" the times of the
+authors' other uploads, which only Gradescope gives.
 """
 import collections
 import copy
@@ -47,7 +52,8 @@ def placeholder_result(identity: JsonObject) -> Result:
 
 def latest_creation_time(download: DownloadReceived) -> float:
     """Returns the latest time at which the LMS can have written a download."""
-    return min([download.time, *download.saved.values()])
+    archive_file_times = download.saved.values()
+    return min([download.time, *archive_file_times])
 
 
 def later_uploads(identity: JsonObject, by_time: dict[str, list[Result]]) -> list[str]:

@@ -8,6 +8,10 @@ Later releases must read these lines, so kinds and field names must never change
 
 A *download* is a set of submissions from the LMS (the course system, such as Moodle). A
 *label*, such as ann@3fa2c1, identifies one attempt. A *uid* identifies one person.
+
+A *roster* is the LMS's table of the class. A *decision* is an entry in one of the
+instructor's CSV files. *Facts* (scoring/grades.py) describe a student's work at one
+time, such as its attempts and lateness. A *doubt* is a reason to withhold a grade.
 """
 import dataclasses
 import hashlib
@@ -111,7 +115,8 @@ class RosterReceived(Event):
         """Also checks the late rules."""
         super().check()
         rules = dict(self.rules or {})
-        # Unlike LateRules.due, the stored due date has the type of Event.time.
+        # The due date is stored as a Unix time, unlike LateRules.due. So it is checked
+        # as if it were Event.time, which is one too.
         due = rules.pop("due", None)
         check_fields({"time": due or 0}, Event)
         check_fields(rules, LateRules)

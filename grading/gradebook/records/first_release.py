@@ -32,12 +32,14 @@ FILES_TO_MOVE = (
 
 def label_of(result: Result) -> str:
     """Returns the label that the first release gave to this attempt."""
-    return dataclasses.replace(result, uploaded="").label
+    without_upload_time = dataclasses.replace(result, uploaded="")
+    return without_upload_time.label
 
 
 def graded_submissions(directory: str) -> set[str]:
     """Returns the names of all submissions that have a recorded test run."""
     names = set()
+    # Each run has a file, in a subdirectory with a name of two characters.
     for path in glob.glob(os.path.join(glob.escape(directory), "runs", "??", "*.json")):
         with open(path, encoding="utf-8") as file:
             names.add(json.load(file).get("submission", ""))

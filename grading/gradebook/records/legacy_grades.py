@@ -37,6 +37,7 @@ class Summaries:
         all_names = list(names)
         for key in keys:
             all_names += self.names_by_key[key]
+        # Of summaries with the same date, max() below takes the first in this order.
         all_names.sort(reverse=True)
         summaries = [self.by_name.get(name, {}) for name in all_names]
         graded = [summary for summary in summaries if "points" in summary]

@@ -6,6 +6,9 @@ journal.jsonl, journal.py calls read_events() to get the journal's first events.
 the journal is saved, the old files are never read again.
 
 Whatever no other event can express goes into a single LegacyState event.
+
+An *attempt* is one upload, and its *label*, such as ann@3fa2c1, identifies it. A
+*roster* is a table of the class. "seen" says when the grader read a download.
 """
 import json
 from collections.abc import Iterable
@@ -35,6 +38,8 @@ class Converter:
     def __init__(self, directory: str) -> None:
         self.roster_path = Path(directory, ROSTER_COPY)
         was_graded = Path(directory, "results.json").exists()
+        # Unless decided.json says so, it is unknown which work each of the instructor's
+        # decisions ("lines") was made for.
         self.state = LegacyState(has_undated_lines=was_graded)
         self.events: list[Event] = []  # those that follow `state`
 
@@ -55,7 +60,7 @@ class Converter:
         """Converts teams.json, which has the deadline's teams and authors."""
         self.state.teams = dict(stored["teams"])
         self.state.are_terms_teams = stored.get("is_inherited")
-        self.state.teams_checksum = stored.get("seen", "")
+        self.state.teams_checksum = stored.get("seen", "")  # here, not a time
         self.state.numbers = stored.get("numbers", {})
         self.state.owners = stored.get("owners", {})
         # Before there was uploads.json, this file had one upload time per attempt.
@@ -90,7 +95,9 @@ class Converter:
         """Converts decided.json, which has the facts that the instructor saw when
         making each decision, and the doubts that `grade confirm` dismissed."""
         self.state.has_undated_lines = False
-        self.events.append(GradesShown(dict(stored["lines"]), dict(stored["shown"])))
+        self.events.append(
+            GradesShown(lines=dict(stored["lines"]), people=dict(stored["shown"]))
+        )
         self.events.append(DoubtsConfirmed(lines={}, dismissed=stored["dismissed"]))
 
     def convert_downloads(self, stored: JsonObject) -> None:

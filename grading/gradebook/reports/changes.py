@@ -7,7 +7,8 @@ prints a line for each difference, and appends it to DIR/changes.log:
 
 It also announces each doubt that arises or ends, and which exported files are now out
 of date. A doubt is a reason to withhold a grade. Grades are keyed by uid, which
-identifies a student throughout the term.
+identifies a student throughout the term. A ShownGrade has its `points` out of `most`,
+and its `facts` are the inputs, such as {"tests": "36", "lateness": "on time"}.
 
 The log is written first and shown.json last. An interrupted command may announce a
 change twice, but cannot lose it.
@@ -238,6 +239,7 @@ def exports_in(directory: str) -> list[str]:
     return sorted(
         path.name
         for path in Path(directory).glob("export/*")
+        # A .json file is an export's history, and similar/ has only students' code.
         if path.suffix != ".json" and path.name != "similar"
     )
 
@@ -318,6 +320,11 @@ def announce(
 def announce_deadline(
     book: Book, exporting: str = "", unmentioned: Collection[str] = ()
 ) -> None:
-    """Announces the changes of a deadline's grades; see announce()."""
+    """Prints and logs how a deadline's grades differ from those last shown, and stores
+    them in shown.json.
+
+    exporting: the format that is being written from these grades.
+    unmentioned: the formats to omit from the line "export again".
+    """
     prefix = f"lab {book.name}: " if book.deadline else ""
     announce(book.directory, format_grades(book), prefix, exporting, unmentioned)

@@ -3,7 +3,8 @@
 "Tests that most of the class failed" points at a hard topic, or at a faulty test.
 "Similar failures" groups the submissions that fail a test with the same message.
 
-`results` always has the test results of each submission that counts.
+`results` always has the test results of each submission that counts. `outcome.word` is
+a test's status, such as "pass", "fail" or "not run".
 """
 import collections
 import re
@@ -16,6 +17,7 @@ from grading.results.results import Result, Test
 
 HARD_TESTS_MAX = 8  # tests that most submissions failed
 SIMILAR_FAILURES_MAX = 20  # groups of failures
+MESSAGE_MAX = 200  # characters of a failure message that are compared
 
 
 class PassRate(typing.NamedTuple):
@@ -94,12 +96,12 @@ def render_hard_tests(results: list[Result]) -> list[str]:
 
 def without_numbers(text: str) -> str:
     """Masks the numbers in a failure message, which vary between runs."""
-    return re.sub(r"0x[0-9a-f]+|\d+", "#", text.split("\n")[0])[:200]
+    return re.sub(r"0x[0-9a-f]+|\d+", "#", text.split("\n")[0])[:MESSAGE_MAX]
 
 
 def failure_message(result: Result, test: Test) -> str:
     """Returns the message of a failed test; "" if its code is not written yet."""
-    run = result.run_of(test)
+    run = result.run_of(test)  # the run that decided the outcome
     if run is None or run["verdict"] == "unsolved":
         return ""
     if result.outcomes[test.title].word != "fail":

@@ -153,7 +153,8 @@ def decisions_of(book: Book, grade: Grade) -> list[str]:
     """Renders the instructor's decisions that a submission's notes omit."""
     lines = []
     if grade.due and has_extension(book, grade):
-        lines.append(f"Due {datetimes.said(grade.due)}")
+        due_text = datetimes.said(grade.due)  # "Monday, 12 October 2026, 23:59 CEST"
+        lines.append(f"Due {due_text}")
     if grade.excused:
         lines.append(f"Excused: {escaped(grade.excused.reason)}")
     for title, override in grade.applied.tests.items():
@@ -172,6 +173,7 @@ def notes_of(book: Book, grade: Grade, scored: ScoredResult | None) -> list[str]
         for uid in book.counted_attempt(result).attempt.members
         if uid != grade.person.uid and uid in book.grades
     ]
+    # The teammates are named here, so the score's own note on them is left out.
     notes = notes_without_copies(result, dataclasses.replace(score, partners=[]))
     return [f"with {'; '.join(teammates)}", *notes] if teammates else notes
 
@@ -257,7 +259,7 @@ def grading_history(results: list[Result]) -> str:
     """Renders when and how fast submissions were graded, newest first."""
     groups = collections.defaultdict(list)
     for result in results:
-        groups[result.graded].append(result)
+        groups[result.graded].append(result)  # by the time of the grading
     items = []
     for graded_at in sorted(groups, reverse=True)[:HISTORY_MAX]:
         sample = groups[graded_at][0]  # they all have the same measurements
@@ -268,8 +270,9 @@ def grading_history(results: list[Result]) -> str:
             phrases.append(
                 f"{elapsed}, {processor} of processor time, other programs included"
             )
-        if sample.machine is not None:
-            phrases.append(f"time limits x {sample.machine:.3g}")
+        time_factor = sample.machine  # a slow machine gets longer time limits
+        if time_factor is not None:
+            phrases.append(f"time limits x {time_factor:.3g}")
         items.append(f"<li>{escaped('; '.join(phrases))}</li>")
     omitted_count = len(groups) - HISTORY_MAX
     if omitted_count > 0:

@@ -4,7 +4,9 @@ There are two kinds. A *warning* needs action, such as "not on the roster: Bob",
 every command prints it. A *standing fact*, such as "excused: Ann", is printed only
 once; after that, it is shown in index.html.
 
-A doubt is a reason why a grade is withheld; scoring/doubts.py has their texts.
+A doubt is a reason why a grade is withheld; scoring/doubts.py has their texts. A Book
+has one deadline's grades. `result.shown` is a student's name for display, with an id if
+the name is ambiguous. clean() escapes the control characters in such untrusted text.
 """
 import os
 import re

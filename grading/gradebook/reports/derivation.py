@@ -20,9 +20,10 @@ from grading.gradebook.scoring.points import format_number
 def attempt_phrases(book: Book, rated: RatedAttempt) -> list[str]:
     """Returns phrases about an attempt's time, lateness and test points."""
     phrases = []
+    # The instructor has graded a corrected archive, which inherits an upload's time.
     if rated.time_source:
         phrases.append(f"graded by hand, with the time of {rated.time_source.label}")
-    if time := rated.upload.time:
+    if time := rated.upload.time:  # `upload` is that source, or the attempt itself
         local_time = time.astimezone(book.rules.zone)
         phrases.append(f"handed in {local_time:%Y-%m-%d %H:%M:%S %Z}")
     if rated.due:
@@ -40,7 +41,7 @@ def why_it_counts(grade: Grade, rated: RatedAttempt) -> str:
     """Returns a phrase that says whether an attempt counts, and why. For a student's
     only attempt, returns just the reason why it can earn no points, or ""."""
     if len(grade.attempts) == 1:
-        return rated.why_barred
+        return rated.why_barred  # such as "it is too late"
     if rated is grade.counted:
         return f"counts, since {grade.why_counted}"
     if rated.why_barred:
@@ -89,7 +90,7 @@ def explain_grade(book: Book, grade: Grade, readers: list[Grade]) -> list[str]:
     """Returns the whole explanation of a grade, line by line.
 
     readers: the grades of the students who will read it. An attempt is shown only if
-    all of them are its members.
+    all of them belong to the team that handed it in.
     """
     lines = []
     if grade.due:

@@ -56,7 +56,7 @@ def header_row(scored: list[ScoredResult], parts: dict[str, str]) -> list[str]:
 def member_notes(grade: Grade, result: Result, score: Score) -> list[str]:
     """Returns the notes for a member who did not hand in the submission."""
     notes = [f"handed in by {result.student}"]
-    if score.is_personal:
+    if score.is_personal:  # this member's points differ from the team's
         notes += [
             points.describe_override(override, total)
             for override, total in score.changes
@@ -92,9 +92,11 @@ def rows_of_submission(
     ]
     attempt = book.counted_attempt(result).attempt
     notes = points.notes(result, doubts.score_for_instructor(book, result, score))
-    if attempt.copied_for:  # it is for only some members; its notes name the uploader
+    # If a team's members get different points, each group of them has its own copy of
+    # the attempt. The copy's notes already name the uploader.
+    if attempt.copied_for:
         return [row(grade.person.name, grade.person.id, notes) for grade in team]
-    submitters = set(attempt.owners)
+    submitters = set(attempt.owners)  # the uids of those who uploaded it
     # If a submitter has another grade, the submitters cannot share a row.
     if submitters <= {grade.person.uid for grade in team}:
         rows.append(row(result.student, result.id, notes))
@@ -120,6 +122,7 @@ def blank_rows(book: Book, parts: dict[str, str]) -> list[list[str]]:
         else:
             note = grade.doubt
         name, student_id = escape_cell(grade.person.name), escape_cell(grade.person.id)
+        # The two empty cells are "late" and "date".
         rows.append([*no_points, name, student_id, "", "", escape_cell(note)])
     return rows
 

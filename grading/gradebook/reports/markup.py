@@ -79,6 +79,7 @@ def render_page(
     """
     scripts = ""
     if script:
+        # The page's Content-Security-Policy allows only the scripts with these hashes.
         hashes = [digest(script.encode()), *others]
         allowed = " ".join(f"'{script_hash}'" for script_hash in hashes)
         scripts = f"; script-src {allowed}"

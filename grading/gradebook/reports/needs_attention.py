@@ -37,6 +37,7 @@ def name_list(names: typing.Iterable[str]) -> str:
 
 def has_repeated_test(result: Result) -> bool:
     """Returns whether the grader ran a test again to confirm a failure."""
+    # A run's field "attempt" says why it was made, such as "graded" or "again".
     return any(run["attempt"].startswith("again") for run in result.runs)
 
 
@@ -100,7 +101,7 @@ def class_items(book: Book) -> list[Item]:
         title = "Ambiguous author: add an entry to who.csv"
         items.append(Item(title, report_links(book.ambiguous)))
     for result, _ in book.scored:
-        if result.hidden_log:
+        if result.hidden_log:  # the log of a failed build of the hidden tests
             errors = f"<pre>{escaped(summarize_build_log(result.hidden_log))}</pre>"
             items.append(
                 Item("A hidden test does not build", report_link(result) + errors)
@@ -130,7 +131,8 @@ def does_not_compile(result: Result) -> bool:
 def is_not_fully_judged(result: Result) -> bool:
     """Returns whether a failure of the grading machine left a test without an
     outcome."""
-    return any(outcome.word == "infrastructure" for outcome in result.outcomes.values())
+    statuses = {outcome.word for outcome in result.outcomes.values()}
+    return "infrastructure" in statuses
 
 
 def has_remarks(result: Result) -> bool:
@@ -140,7 +142,8 @@ def has_remarks(result: Result) -> bool:
 
 def submission_items(results: list[Result]) -> list[Item]:
     """Returns the items about how the submissions were built and tested."""
-    copies = identical.groups(result for result in results if result.taken)
+    with_files = [result for result in results if result.taken]  # the graded paths
+    copies = identical.groups(with_files)
     groups = [
         ("Could not be graded", list(filter(is_rejected, results))),
         ("Do not compile", list(filter(does_not_compile, results))),
@@ -167,6 +170,7 @@ def direct_call_items(results: list[Result]) -> list[Item]:
     """Returns the item on code that bypasses the course's library, if there is such
     code. No lab requires these calls."""
     lines = [
+        # `direct` names the calls that were found in the submission's code.
         f"{report_link(result)}: {escaped('; '.join(result.direct))}"
         for result in results
         if result.direct

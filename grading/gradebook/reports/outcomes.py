@@ -1,6 +1,17 @@
 """Renders the tests in a student's report: first the failures, then all tests.
 
 Every failure that grading saw is shown, also one that has cost no points.
+
+A test may have several *runs*. Each is a dictionary with these fields, among others:
+
+    "verdict"   "pass", "fail", "timeout", or "unsolved" for unwritten code
+    "attempt"   why it ran: "graded", "again" after a failure, "twin", or a check
+    "message"   the failure in short; "block" has the full output
+    "again"     the command that repeats the run
+
+A test's *twin* is the same test in the simulator. A *check*, such as the memory check,
+runs after the tests and gives no points. A wrong answer *caps* its part at a percentage
+of the points. A *free* failure has cost no points.
 """
 import collections
 import enum
@@ -18,6 +29,7 @@ from grading.results import failure_pages
 from grading.results.results import FreeFailure, Result, Run, Test, WrongAnswer
 from grading.support.text import plural
 
+NO_CAP = 100  # percent; the term has turned the cap for wrong answers off
 GIST_MAX = 160  # characters of a message, in a folded failure
 # Advice that is removed from a test's output. It is meant for students' machines; the
 # grader retries when idle.
@@ -35,10 +47,11 @@ class State(enum.Enum):
 
     @property
     def tone(self) -> str:
-        """Returns the tone of this state's markup.tag()."""
+        """The color of this state's badge: "bad", "warn", or "" for a pass."""
         return {State.PASSED: "", State.FAILED: "bad"}.get(self, "warn")
 
 
+# By a test's stored status, Outcome.word.
 STATES = {
     "pass": State.PASSED,
     "fail": State.FAILED,
@@ -96,7 +109,7 @@ def failures_to_explain(result: Result) -> list[Test]:
 def caps_from_checks(result: Result) -> list[WrongAnswer]:
     """Returns the wrong answers that cap a part's points, but were not found by a test
     with points."""
-    if result.wrong_answer_cap == 100:
+    if result.wrong_answer_cap == NO_CAP:
         return []
     return [answer for answer in result.wrong_answers if answer.message or answer.again]
 
@@ -112,7 +125,7 @@ def failed_runs(result: Result, test: Test) -> list[Run]:
     ]
 
 
-def excused_tests(result: Result) -> list[Test]:
+def flaky_tests(result: Result) -> list[Test]:
     """Returns the tests that keep their points although a run has failed."""
     return [
         test
@@ -123,20 +136,22 @@ def excused_tests(result: Result) -> list[Test]:
 
 def free_check_failures(result: Result) -> list[FreeFailure]:
     """Returns the checks' failures that cost nothing, and that no test's card shows."""
-    shown = {run.get("again") for run in result.runs}
-    failures = [free for free in result.free_failures if free.again not in shown]
-    if result.wrong_answer_cap == 100:  # the term has turned the cap off
+    shown_commands = {run.get("again") for run in result.runs}
+    failures = [
+        free for free in result.free_failures if free.again not in shown_commands
+    ]
+    if result.wrong_answer_cap == NO_CAP:
         failures += [
             FreeFailure(**vars(answer))
             for answer in result.wrong_answers
-            if answer.again and answer.again not in shown
+            if answer.again and answer.again not in shown_commands
         ]
     return failures
 
 
 def has_free_failures(result: Result) -> bool:
     """Returns whether the report has the section on failures that cost nothing."""
-    return bool(excused_tests(result) or free_check_failures(result))
+    return bool(flaky_tests(result) or free_check_failures(result))
 
 
 # --- phrases -----------------------------------------------------------------
@@ -147,18 +162,18 @@ def points_of_maximum(earned: float | None, maximum: float) -> str:
     return f"{format_number(earned, '?')} of {format_number(maximum)}"
 
 
-def signature_of(line: Override) -> str:
+def signature_of(override: Override) -> str:
     """Returns who has made an override, and when, as HTML."""
-    signature = ", ".join(filter(None, [line.by, line.date]))
+    signature = ", ".join(filter(None, [override.by, override.date]))
     return escaped(signature or "by hand")
 
 
-def override_of(line: Override) -> str:
+def override_of(override: Override) -> str:
     """Renders an override of a test: its points, its reason and its signature."""
-    unit = "point" if line.amount == 1 else "points"
+    unit = "point" if override.amount == 1 else "points"
     return (
-        f"set to {line.points_text} {unit}: "
-        f"{escaped(line.reason)} ({signature_of(line)})"
+        f"set to {override.points_text} {unit}: "
+        f"{escaped(override.reason)} ({signature_of(override)})"
     )
 
 
@@ -301,13 +316,13 @@ def free_failures_section(result: Result, applied: AppliedOverrides) -> list[str
     section = ['<h2 id="free">Failures that cost no points</h2>']
     for position, failure in enumerate(free_check_failures(result), 1):
         section.append(check_card(f"free{position}", failure, is_open=False))
-    if excused := excused_tests(result):
+    if flaky := flaky_tests(result):
         section.append(
             "<p>These tests failed, and then passed when they were repeated. The cause "
             "is a rare bug, such as a race, or a busy grading machine.</p>"
         )
         section += [
-            failure_card(result, test, applied, is_open=False) for test in excused
+            failure_card(result, test, applied, is_open=False) for test in flaky
         ]
     return section
 

@@ -8,7 +8,8 @@ LINKS_MAX = 12  # longer lists are collapsed
 def report_link(result: Result, text: str = "") -> str:
     """Renders a link to a submission's report; `text` defaults to its authors'
     names."""
-    label = escaped_name(text or result.shown)
+    authors = result.shown  # with an id if the name is ambiguous
+    label = escaped_name(text or authors)
     return f'<a href="pages/{escaped(result.name)}.html">{label}</a>'
 
 
@@ -18,6 +19,7 @@ def report_links(results: list[Result], with_upload_times: bool = False) -> str:
     with_upload_times: add each upload's time, as the LMS wrote it.
     """
     if with_upload_times:
+        # `uploaded` is the upload's time, as text.
         items = [
             f"{report_link(result)} ({escaped(result.uploaded)})" for result in results
         ]

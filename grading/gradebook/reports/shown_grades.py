@@ -9,6 +9,9 @@ An entry looks like this:
 
 The fields of both classes below are stored under their names, so they cannot be
 renamed. Grades are keyed by uid, which identifies a student throughout the term.
+
+`rated` is an attempt with its lateness, and `grade.counted` is the one that counts. A
+*standing fact*, such as "excused: Ann", is a remark that is printed only once.
 """
 import dataclasses
 import json
@@ -181,15 +184,16 @@ def format_grade(book: Book, grade: Grade) -> ShownGrade:
     facts = inputs_of(book, grade)
     score = grade.score
     if grade.excused:
-        return ShownGrade(name, "excused", "", facts)
+        return ShownGrade(name, "excused", facts=facts)
     if score is None:
-        return ShownGrade(name, format_number(grade.points, "unknown"), "", facts)
+        return ShownGrade(name, format_number(grade.points, "unknown"), facts=facts)
     points = format_points(score.parts, score.manual_items, grade.points)
     return ShownGrade(name, points, format_number(score.maximum), facts)
 
 
 def stored_uid(book: Book, uid: str) -> str:
     """Returns the uid under which the grading directory's files know a student."""
+    # Only an author who is on no roster has another uid in those files.
     return book.people.journal_names.get(uid, uid)
 
 

@@ -2,6 +2,10 @@
 
 A page can be sent to the student as it is: it names no one outside the team, and
 links to no other page.
+
+A Book has the deadline's grades. A Result has the submission's test outcomes, and a
+Score its points. `counted` is the attempt that counts, with its lateness. Start reading
+at render_report().
 """
 import dataclasses
 import re
@@ -33,6 +37,7 @@ from grading.support import findings
 from grading.support.findings import Step
 
 LISTED_MAX = 20  # ignored files
+NOTABLE_TIME_FACTOR = 1.05  # the page does not mention a smaller one
 CODE_MAX = 200_000  # characters shown per file
 # Only the instructor is told which submissions have the same files.
 PRIVATE = re.compile(r"identical to (?!the handout)")
@@ -46,17 +51,16 @@ def upload_phrase(book: Book, result: Result) -> str:
     late = ", late" if result.late else ""
     if time := book.counted_attempt(result).upload.time:
         return f"handed in {datetimes.said(time.astimezone(book.rules.zone))}{late}"
-    event = "handed in" if result.uploaded else "files of"
+    has_upload_time = bool(result.uploaded)  # or else the date is that of the files
+    event = "handed in" if has_upload_time else "files of"
     return f"{event} {format_time(result.date)}{late}"
 
 
 def author_names(book: Book, result: Result) -> str:
     """Returns the names of everyone whose grade the page shows."""
     team = book.grades_by_submission[result.name]
-    if (
-        len(team) == 1
-        and team[0].person.uid in book.counted_attempt(result).attempt.shown_owners
-    ):
+    named_uids = book.counted_attempt(result).attempt.shown_owners  # by result.student
+    if len(team) == 1 and team[0].person.uid in named_uids:
         return result.student
     return " · ".join(sorted((grade.person.name for grade in team), key=letters))
 
@@ -131,10 +135,11 @@ def files_section(result: Result) -> list[str]:
     ]
     if missing:
         items.append(f"Missing, so the handout's are used: {paths_as_code(missing)}")
-    items.append(f"Graded: {paths_as_code(result.taken) or 'nothing'}")
-    if result.given:
+    graded_paths, handout_file_count = result.taken, result.given
+    items.append(f"Graded: {paths_as_code(graded_paths) or 'nothing'}")
+    if handout_file_count:
         items.append(
-            f"{result.given} files come with the handout; their "
+            f"{handout_file_count} files come with the handout; their "
             "original versions were used"
         )
     if result.ignored:
@@ -168,9 +173,10 @@ def student_footer(result: Result) -> str:
     if result.release:
         graded += f", with the tests of {result.release_name}"
     sentences = [graded, *omission_sentences(result)]
-    if result.machine is not None and result.machine >= 1.05:
+    time_factor = result.machine  # by which the time limits were multiplied
+    if time_factor is not None and time_factor >= NOTABLE_TIME_FACTOR:
         sentences.append(
-            f"all time limits were {result.machine:.2g} times as long as usual, "
+            f"all time limits were {time_factor:.2g} times as long as usual, "
             "since the grading machine runs many tests at the same time"
         )
     text = "".join(f"<p>{escaped(capitalize(sentence))}.</p>" for sentence in sentences)
@@ -207,6 +213,7 @@ def render_report(book: Book, result: Result, score: Score) -> bytes:
         *code_listings(result),
         student_footer(result),
     ]
+    # A failed run may embed a page that draws it. These are the hashes of its scripts.
     scripts = {run["page_script"] for run in result.runs if run.get("page")}
     return render_page(
         f"{author_names(book, result)}: {result.title}",

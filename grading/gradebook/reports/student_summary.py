@@ -1,4 +1,9 @@
-"""Renders the top of a student's report: the points, why not more, and what to do."""
+"""Renders the top of a student's report: the points, why not more, and what to do.
+
+A Result has a submission's test outcomes, and a Score its points. `applied` has the
+instructor's overrides, from overrides.csv. A *cap* limits a part's points, for example
+after a wrong answer. A *free failure* is a failed run that has cost no points.
+"""
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -110,10 +115,10 @@ def reasons_in_parts(result: Result, score: Score) -> Iterator[Reason]:
 def reasons_in_total(score: Score) -> Iterator[Reason]:
     """Yields the late penalty and the overrides of the total."""
     before = points.total_of(list(score.parts.values()))
-    for line, total in score.changes:
-        text = escaped(capitalize(points.describe_override(line, total)))
-        text += f' <span class="dim">({signature_of(line)})</span>'
-        is_comment = bool(line.sign) and not line.amount
+    for override, total in score.changes:
+        text = escaped(capitalize(points.describe_override(override, total)))
+        text += f' <span class="dim">({signature_of(override)})</span>'
+        is_comment = bool(override.sign) and not override.amount
         yield Reason(text, 0 if is_comment else difference(total, before))
         before = total
 
@@ -152,20 +157,30 @@ def reasons_card(result: Result, applied: AppliedOverrides, score: Score) -> str
 # --- what to do --------------------------------------------------------------
 
 
-def is_about_own_rule(result: Result, test: Test) -> bool:
-    """Returns whether a test has failed by itself or in its twin's published seeds. It
-    may also pay for another check, whose run has a "world"."""
+def failed_in_own_scenario(result: Result, test: Test) -> bool:
+    """Returns whether the failure is about what this test checks, so that the test's
+    section of the assignment is worth rereading.
+
+    A test can also lose its points for a failure in a later check:
+
+        what failed                                      own scenario
+        the test itself                                  yes
+        the same test, run in the simulator              yes
+        another simulated test, such as a fault search   no
+        the memory check                                 no
+    """
     run = result.run_of(test) or {}
-    if "world" not in run:
+    if "world" not in run:  # only a check's run has this field
         return True
-    is_twin = run["world"] == f"{test.suite} sim: {test.name}"
-    return is_twin and run["attempt"] != "memory"
+    simulated_title = run["world"]
+    is_same_test = simulated_title == f"{test.suite} sim: {test.name}"
+    return is_same_test and run["attempt"] != "memory"
 
 
 def advice_on_failure(result: Result, test: Test) -> str:
     """Renders the advice to start with this failed test."""
     text = f"Start with {outcomes.link_to_output(result, test)}."
-    if test.section and is_about_own_rule(result, test):
+    if test.section and failed_in_own_scenario(result, test):
         text += f" Reread section {outcomes.section_name(result, test.section)}."
     if test.hidden:
         return text + " Your handout lacks this test, so try cases of your own."

@@ -36,17 +36,20 @@ def table_row(
     if maximum is None:
         notes.insert(0, f"of {format_number(score.maximum)}")
     cells = [format_number(value) for value in values]
-    return terminal.Row(result.shown, cells, "; ".join(notes))
+    student_name = result.shown
+    return terminal.Row(student_name, cells, "; ".join(notes))
 
 
 def footnotes(results: list[Result]) -> list[str]:
     """Returns lines on identical submissions, and on tests that could not be judged."""
     lines = []
-    for title, group in identical.groups(result for result in results if result.taken):
-        lines.append(f"{title}: {terminal.listing([result.shown for result in group])}")
+    with_files = [result for result in results if result.taken]  # the graded paths
+    for title, group in identical.groups(with_files):
+        student_names = [result.shown for result in group]
+        lines.append(f"{title}: {terminal.listing(student_names)}")
     for result in results:
         for title, outcome in result.outcomes.items():
-            if outcome.word == "infrastructure":
+            if outcome.word == "infrastructure":  # the grading machine failed
                 lines.append(f"infrastructure: {result.shown}: {title}")
     if terminal.is_too_long(len(lines), terminal.NAMES_MAX):
         return [lines[0], f"index.html has {len(lines) - 1} more such remarks"]

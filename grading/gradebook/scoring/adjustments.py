@@ -9,6 +9,10 @@ The penalty comes before the instructor's overrides of the total. For example:
 evaluation.py calls score() for the attempt that counts. outdated.py also calls it, to
 see whether a decision makes a difference. Rule numbers refer to
 docs/reference/grading-rules.md.
+
+An *override* is an entry of overrides.csv, and *manual points* come from manual.csv.
+Both are the instructor's *decisions*. A RatedAttempt is an upload with its lateness. A
+*free day* is a late day without a penalty.
 """
 import dataclasses
 
@@ -48,6 +52,8 @@ def score(
     total_overrides = applied.total
 
     def score_with(free_days: int) -> Score:
+        """Sets the penalty in `applied` for this number of free days, and returns the
+        resulting score."""
         attempt = dataclasses.replace(rated, free_days_used=free_days)
         penalty = penalty_overrides(attempt, deadline.rules_file)
         applied.total = penalty + total_overrides
@@ -108,9 +114,9 @@ class DecisionCollector:
         """Returns whether a decision names none of those who handed in the attempt."""
         return not decision.is_about(self.attempt.owners)
 
-    def _is_first(self, content: object, decision: Decision) -> bool:
-        """Records an entry's content, and returns False if an earlier entry about other
-        people had the same content."""
+    def _add_if_first(self, content: object, decision: Decision) -> bool:
+        """Remembers an entry's content, unless an earlier entry had it. Returns False
+        if that earlier entry was about other people."""
         first_uids = self._first_uids.setdefault(content, decision.uids)
         return first_uids == decision.uids
 
@@ -123,7 +129,7 @@ class DecisionCollector:
             decision.is_personal,
         )
         may_repeat = decision.kind == "manual" or override.is_old_form
-        if may_repeat and decision.uids and not self._is_first(content, decision):
+        if may_repeat and decision.uids and not self._add_if_first(content, decision):
             return
         try:
             result = self.attempt.result
@@ -134,7 +140,7 @@ class DecisionCollector:
     def _add_manual(self, item: str, amount: float, decision: Decision) -> None:
         """Sets an item's manual points. The first entry counts. A conflicting entry is
         an error if it is about the same people."""
-        is_about_same_people = self._is_first(item, decision)
+        is_about_same_people = self._add_if_first(item, decision)
         first_amount = self.applied.manual.setdefault(item, amount)
         if amount == first_amount:
             return

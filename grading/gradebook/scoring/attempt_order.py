@@ -9,7 +9,11 @@ order, and its lateness, from one of Ann's uploads:
     Tuesday     Ann uploads one day late             second
     Friday      the instructor grades a fixed copy   third, and one day late
 
-Start with in_order(). Rule numbers refer to docs/reference/grading-rules.md.
+`attempt.result.upload` is the LMS's number of the upload, or 0. `result.seen` has the
+first and the last time at which the grader received the attempt. If an upload's time is
+unknown, `attempt.not_after` may give the latest that it can be.
+
+Start with in_order().  Rule numbers refer to docs/reference/grading-rules.md.
 """
 import typing
 
@@ -110,5 +114,6 @@ def last_upload(attempts: list[Attempt]) -> Attempt:
     """Returns the last readable attempt that has a lateness of its own, or else the
     last unreadable one. The attempts must be sorted oldest first."""
     uploads = [attempt for attempt in attempts if not time_sources(attempt, attempts)]
+    # `rejected` says why the grader could not read an upload.
     readable = [upload for upload in uploads if upload.result.rejected is None]
     return readable[-1] if readable else uploads[-1]

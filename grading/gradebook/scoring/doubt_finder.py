@@ -10,6 +10,11 @@ Such a reason is called a *doubt*. DoubtFinder.check() collects a grade's doubts
 
 A doubt may also leave open how many free late days the work uses. It then withholds the
 student's late work in later deadlines too. doubts.py has the messages.
+
+`grade.counted` is the attempt that counts. Its *rivals* are the attempts that could
+count if their lateness were different. A *pick* is an entry of late.csv with which the
+instructor chooses the attempt. A doubt's *evidence* has the ids that `grade confirm`
+dismisses.
 """
 from os.path import basename
 
@@ -118,7 +123,8 @@ def without_none(*candidates: Doubt | None) -> list[Doubt]:
 def draft_doubt(finder: OutdatedFinder) -> Doubt | None:
     """Returns a doubt if the attempt that counts is a draft, and the instructor has
     neither picked it nor set its total."""
-    if finder.counted.why_barred != DRAFT or finder.pick is not None:
+    is_draft = finder.counted.why_barred == DRAFT
+    if not is_draft or finder.pick is not None:
         return None
     if any(decision.sets_total for decision in finder.grade.decisions):
         return None  # if it was set for other files, the entry is in doubt
@@ -137,6 +143,7 @@ def outdated_doubt(outdated: OutdatedDecisions) -> Doubt | None:
     text = doubts.OUTDATED.format(
         entries=", ".join(locations), changes=", and ".join(changes)
     )
+    # If the instructor confirms the grade, each decision holds for today's facts.
     new_bases = {decision.key: change.facts for decision, change in outdated.items()}
     return Doubt(text, new_bases=new_bases)
 

@@ -8,7 +8,9 @@ grade() is a pure function of the DeadlineInputs. It takes four steps:
 3. Find the *doubts*, which are reasons to withhold a grade (doubt_finder.py).
 4. Apply excuses.
 
-Rule numbers refer to docs/reference/grading-rules.md. A *uid* identifies a person.
+Rule numbers refer to docs/reference/grading-rules.md. A *uid* identifies a person. An
+attempt's *members* are its uploaders and their teammates. It is *barred* if it can earn
+no points. A *free day* is a late day without a penalty.
 """
 import collections
 import datetime
@@ -56,7 +58,7 @@ class Evaluation:
         self.deadline = deadline
         self.rules = deadline.rules
         self.decisions = deadline.decisions
-        self.lateness = LatenessEntries(deadline)
+        self.lateness = LatenessEntries(deadline)  # late.csv, matched with attempts
 
     # --- lateness ---
 
@@ -108,6 +110,7 @@ class Evaluation:
 
     def why_barred(self, attempt: Attempt) -> str:
         """Returns why an attempt that is not too late can earn no points, or ""."""
+        # The instructor can accept a draft with `grade confirm`.
         is_accepted = rules.acceptance_id(attempt) in self.deadline.dismissed_evidence
         if attempt.is_draft and not is_accepted:
             return DRAFT
@@ -157,7 +160,7 @@ class Evaluation:
             grade.decisions = self.decisions.about(team, "due")
             return
         grade.attempts = self.rate_all(attempts)
-        if self.lateness.find_pick(attempts):
+        if self.lateness.find_pick(attempts):  # an `attempt` entry in late.csv
             picked = self.lateness.default_attempt(attempts)
             grade.counted = grade.attempts[attempts.index(picked)]
             grade.why_counted = "the instructor picked it"

@@ -12,6 +12,8 @@ The terms used throughout the gradebook:
     decision   an entry in late.csv, overrides.csv or manual.csv
     doubt      a reason why a grade may be wrong, and is withheld
     evidence   what a doubt rests on; `grade confirm` dismisses it by its id
+    basis      the Facts that a decision was made for
+    barred     said of an attempt that can earn no points
     free day   a late day without a penalty
     LMS        the course system, such as Canvas or Moodle
 """
@@ -91,12 +93,14 @@ class UngradedUpload(typing.NamedTuple):
         """Returns whether it was certainly uploaded before the attempt."""
         if self.time and attempt.time:
             return self.time < attempt.time
-        if self.number and attempt.result.upload:
-            return self.number < attempt.result.upload
+        attempt_number = attempt.result.upload
+        if self.number and attempt_number:
+            return self.number < attempt_number
         # The order of receipt decides only if the LMS gives no order.
         if self.time or self.number or attempt.time or self.received is None:
             return False
-        return self.received < attempt.result.seen.last
+        attempt_received = attempt.result.seen.last
+        return self.received < attempt_received
 
 
 class UncertainExtension(typing.NamedTuple):
@@ -127,7 +131,8 @@ class Facts(typing.NamedTuple):
     days: int | None = None  # how late the attempt that counts is
     # The test points of that attempt: a number, "unknown", or "" if not recorded.
     test_points: str = ""
-    bonuses: tuple[str, ...] = ()  # ids such as "ann +2"; see old_form_doubts.py
+    # Added points, such as "ann +2". They reveal if a spreadsheet drops the sign.
+    bonuses: tuple[str, ...] = ()
     is_unclear: bool = False  # the entry may have been made for other facts
     people: tuple[str, ...] = ()  # the people whom a stored decision is about
 

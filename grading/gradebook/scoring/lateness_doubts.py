@@ -8,6 +8,10 @@ Lateness depends on three things, and each may be in doubt:
 
 Each check returns a Doubt, which withholds the grade, or None. The *rivals* of a grade
 are the attempts that could count if their lateness were different (rules.py).
+
+`rated.attempt` is an attempt, and `rated.upload` is the attempt that gives it its time.
+They differ only if the instructor has graded a corrected archive *by hand*. If an
+upload's time is unknown, `attempt.not_after` may give the latest that it can be.
 """
 import datetime
 from os.path import basename
@@ -154,7 +158,8 @@ class LatenessChecker:
         if counted.days_late is not None or not self.rules.penalizes_lateness:
             return False
         # Work without a time counts as on time only if nothing hints at lateness.
-        if upload.result.late or upload.result.uploaded or self._has_entry(attempts):
+        has_unparsed_time = bool(upload.result.uploaded)
+        if upload.result.late or has_unparsed_time or self._has_entry(attempts):
             return True
         return self.deadline.has_roster_times and not upload.by_hand
 
@@ -191,7 +196,8 @@ class LatenessChecker:
         evidence = f"{upload.label} at {decision.value:%F %R}"
         if evidence in self.deadline.dismissed_evidence:
             return None
-        if 0 < upload.result.seen.last < decision.value.timestamp():
+        last_received = upload.result.seen.last  # 0 if it is unknown
+        if 0 < last_received < decision.value.timestamp():
             when = "after the download"
         elif is_counted and upload.result.late and self._is_before_due_date(decision):
             when = "before the due date, but the upload is marked late"
@@ -229,7 +235,8 @@ class LatenessChecker:
 def has_unknown_position(upload: Attempt, attempts: list[Attempt]) -> bool:
     """Returns whether an upload cannot be ordered, since other attempts have times and
     it has neither a time nor a number."""
-    if upload.time or upload.not_after or upload.result.upload or upload.by_hand:
+    number_in_lms = upload.result.upload
+    if upload.time or upload.not_after or number_in_lms or upload.by_hand:
         return False
     return any(attempt.time for attempt in attempts)
 

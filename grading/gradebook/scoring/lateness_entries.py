@@ -8,6 +8,10 @@ A student may have several attempts, and an entry that sets lateness applies to 
 The second entry is *bound* to that attempt, so a newer upload does not inherit it. The
 same holds for `uploaded` entries. An `attempt` entry is called a *pick*: with it, the
 instructor chooses the attempt that counts.
+
+An entry is a Decision, and its *basis* is the state of the student's work that it was
+written for. An attempt's *owners* handed it in, and its *members* are the owners and
+their teammates. People are identified by uid.
 """
 import collections
 
@@ -66,9 +70,11 @@ class LatenessEntries:
         if not attempts:
             return
         decision.attempt_labels = (self.default_attempt(attempts).label,)
-        if decision.basis is None or not decision.basis.dated:
+        if decision.basis is None:
             return
-        if decision.basis.dated != decision.attempt_labels:
+        # The label of the last attempt in the report that the instructor saw.
+        last_reported = decision.basis.dated
+        if last_reported and last_reported != decision.attempt_labels:
             # An upload arrived since the last report; the entry may mean either one.
             decision.basis = decision.basis._replace(is_unclear=True)
 

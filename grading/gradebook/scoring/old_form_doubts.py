@@ -8,6 +8,9 @@ make. Each causes a *doubt*, which withholds the grade until the instructor conf
 - A student's row changes the whole team. So if two teammates each get a row with -10%,
   the team loses 10 % twice, unless the reasons are spelled alike.
 
+A *bonus* is a row that adds points. Each row is a Decision, whose `value` is the parsed
+Override. A doubt's *evidence* has the ids that `grade confirm` dismisses.
+
 Start with find().
 """
 import itertools

@@ -15,6 +15,13 @@ ledger/decision_history.py remembers. This module compares the basis with today'
     a total that is set        other files count, or the lateness or the test points
                                have changed
 
+A decision is one *entry* of the instructor's CSV files, and this module uses both words
+for it. A *label*, such as ann@3fa2c1, identifies an attempt. Facts.dated has the labels
+of the attempts whose lateness a `days` or `uploaded` entry sets.
+
+`rated.attempt` is an attempt, and `rated.upload` is the attempt that gives it its time.
+They differ only if the instructor has graded a corrected copy of a student's upload.
+
 Extensions, excuses, adjustments such as -10%, and entries for the whole class are never
 outdated.
 """
@@ -68,6 +75,7 @@ def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
     """Returns today's facts about a grade, to compare with the bases of its
     decisions."""
     due = grade.due.timestamp() if grade.due else None
+    # Entries such as +2 are recorded, to notice if a spreadsheet drops their sign.
     bonuses = old_form_doubts.bonuses_to_remember(grade, lateness.deadline)
     if grade.counted is None:
         return Facts(due=due, bonuses=bonuses)
@@ -89,10 +97,17 @@ def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
 
 def basis_of(decision: Decision, grade: Grade, deadline: DeadlineInputs) -> Facts:
     """Returns the facts that an entry was written for. Today's facts of the grade fill
-    in whatever the journal has not recorded."""
+    in whatever the journal has not recorded:
+
+        the journal has   for example                      taken from today
+        no basis          the entry predates any report    everything
+        no attempts       `days,0,ann` before Ann uploads  all but the due date
+        no test points    version 8.0 stored the basis     those, if for the same files
+    """
     basis, today = decision.basis, grade.facts
     if basis is None:
-        is_unclear = deadline.lacks_bases and may_be_old(decision, grade, deadline)
+        is_from_old_version = deadline.lacks_bases  # that version recorded no basis
+        is_unclear = is_from_old_version and may_be_old(decision, grade, deadline)
         basis = today._replace(is_unclear=is_unclear)
     elif not basis.attempts and not decision.gives_points_without_work:
         # The entry is older than all attempts. If there are several, it may mean any.

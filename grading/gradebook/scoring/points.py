@@ -10,6 +10,10 @@ score() adds them up in three steps, and the instructor may override the result 
 
 Points that are not known yet are None, and so is every sum that includes them. Rule
 numbers refer to docs/reference/grading-rules.md.
+
+A Result has a submission's test outcomes, and `applied` has the instructor's overrides
+and manual points. A *gap* is a test or check that has no result, although it could
+change the points.
 """
 import dataclasses
 import math
@@ -128,7 +132,7 @@ def points_of_test(
     """Returns a test's points, or None if the test was not judged."""
     if test.title in applied.tests:
         return applied.tests[test.title].amount
-    earns = evidence.earns(result, test)
+    earns = evidence.earns(result, test)  # whether the test's outcome gives points
     if earns is None:
         return None
     return test.points if earns else 0
@@ -196,6 +200,7 @@ def wrong_answer_cap(
     score: Score, result: Result, part: str, applied: AppliedOverrides
 ) -> Cap | None:
     """Returns the part's cap for a wrong answer, or None."""
+    # A wrong answer does not count if an override gives its test points.
     wrong_answers = result.caps_of(part, overridden_points(applied))
     if result.wrong_answer_cap is None or not wrong_answers:
         return None
@@ -279,7 +284,7 @@ def score(
     score = Score(
         by_test, parts={}, total=None, part_maximums={}, maximum=0, changes=[]
     )
-    # A gap is a check that did not run. It leaves a test's or a part's points unknown.
+    # A gap leaves a test's or a part's points unknown.
     gaps = evidence.gaps(result, overridden_points(applied))
     score.gaps = [gap for gap in gaps if gap.part not in applied.parts]
     for gap in gaps:

@@ -7,6 +7,10 @@ exports/term_table.py (8).
 An *attempt* is one upload. It is *barred* if it can earn no points, for example because
 it is too late. A *free day* is a late day without a penalty. So at 10 % a day, work
 that is three days late loses 20 % if the student has one free day left.
+
+The instructor may grade a single archive *by hand*, such as a copy of Ann's upload with
+a typo fixed. That attempt has no upload time, so it inherits the time of one of Ann's
+uploads. A RatedAttempt is an attempt with its lateness and penalty.
 """
 import datetime
 
@@ -28,7 +32,7 @@ def choose_time_source(
     ]
     if identical:
         return identical[-1]
-    return not_too_late(candidates)[-1]
+    return prefer_not_too_late(candidates)[-1]
 
 
 def acceptance_id(draft: Attempt) -> str:
@@ -36,9 +40,9 @@ def acceptance_id(draft: Attempt) -> str:
     return f"{draft.label} accepted"
 
 
-def not_too_late(attempts: list[RatedAttempt]) -> list[RatedAttempt]:
-    """Returns the attempts that are not too late, or all attempts if every one is too
-    late."""
+def prefer_not_too_late(attempts: list[RatedAttempt]) -> list[RatedAttempt]:
+    """Returns the attempts that are not too late. If every one is too late, returns all
+    of them, so that the caller always has an attempt to choose."""
     in_time = [rated for rated in attempts if not rated.is_too_late]
     return in_time if in_time else attempts
 
@@ -47,7 +51,7 @@ def eligible_attempts(attempts: list[RatedAttempt]) -> list[RatedAttempt]:
     """Returns the attempts that can earn points (rule 1). If there are none, it returns
     the unreadable ones and drafts, or else those that are too late."""
     eligible = [rated for rated in attempts if not rated.why_barred]
-    return eligible if eligible else not_too_late(attempts)
+    return eligible if eligible else prefer_not_too_late(attempts)
 
 
 def latest_attempt(attempts: list[RatedAttempt]) -> RatedAttempt:
@@ -108,6 +112,7 @@ def days_late(
         return 0
     if attempt.time is not None:
         return rules.days_late(due, attempt.time)
+    # The time is unknown, but even its latest possible value may be on time.
     if attempt.not_after is not None and rules.days_late(due, attempt.not_after) == 0:
         return 0
     is_marked_on_time = attempt.result.late is False

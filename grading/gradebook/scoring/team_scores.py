@@ -7,7 +7,9 @@ points in manual.csv. For example, if only Bob loses 10 %:
     Ann and Cy   share a copy of the attempt, under their two names
     Bob          gets a personal copy, and a separate report
 
-adjustments.py computes each score. A *uid* identifies a person.
+adjustments.py computes each score. A *uid* identifies a person. `grade.counted` is the
+attempt that counts, as a RatedAttempt, which adds its lateness. An attempt's *owners*
+handed it in, and its *members* are the owners and their teammates.
 """
 import dataclasses
 
@@ -36,6 +38,7 @@ class TeamScorer:
         rated = team[0].counted
         assert rated is not None
         uids = [grade.person.uid for grade in team]
+        # An empty attempt has no work. It only carries points for some of its members.
         concerned = rated.attempt.members if rated.attempt.is_empty else uids
         decisions = self.decisions.about(concerned, "override", "manual")
         decisions_by_uid = {uid: self.decisions_for(uid, decisions) for uid in uids}
@@ -83,9 +86,11 @@ class TeamScorer:
         rated.free_days_used = adjusted.free_days
         score = adjusted.score
         score.is_personal = is_personal
-        owners = rated.attempt.shown_owners
+        named_uids = rated.attempt.shown_owners  # those in the report's title
         people = [grade.person for grade in grades]
-        score.partners = [person.name for person in people if person.uid not in owners]
+        score.partners = [
+            person.name for person in people if person.uid not in named_uids
+        ]
         late_decisions = self.decisions.about(
             rated.attempt.members, "due", "days", "uploaded", "attempt"
         )

@@ -7,6 +7,11 @@ cannot change her grade, and there is no doubt.
 
 An attempt is *barred* if it can earn no points. Rule numbers refer to
 docs/reference/grading-rules.md.
+
+`grade.counted` is the attempt that counts. Its `upload` is the attempt that gives it
+its time: itself, unless the instructor has graded a corrected archive. A *doubt* is a
+reason to withhold the grade, and its *evidence* has the ids that `grade confirm`
+dismisses. `result.seen.last` is when the grader last received an attempt.
 """
 import datetime
 
@@ -45,6 +50,7 @@ class WorkChecker:
     def find_doubt(self, grade: Grade) -> Doubt | None:
         """Returns a doubt if it is unclear which work the student has.
         `grade.ungraded_uploads` must already be set."""
+        # A dispute is a doubt that a roster raises, such as about a changed team.
         if dispute := self.deadline.disputes.get(grade.person.uid):
             return dispute
         for text in UPLOAD_DOUBTS:
@@ -133,9 +139,11 @@ def is_same_minute(
 def repeated_files_doubt(grade: Grade, dismissed: set[str]) -> Doubt | None:
     """Returns a doubt if a download without a roster has the files of an older attempt.
     The download may be old, or the student may have uploaded those files again."""
+    # Leaves out the instructor's corrected archives, which inherit an upload's time.
     uploads = [rated.attempt for rated in grade.attempts if not rated.time_source]
     for attempt in uploads:
         evidence = f"{attempt.label} again at {attempt.result.seen.last}"
+        # `came_again`: a download without a roster has had the attempt's files again.
         if not attempt.came_again or evidence in dismissed:
             continue
         has_latest_files = attempt_order.has_same_files(attempt, uploads[-1])

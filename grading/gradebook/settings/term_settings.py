@@ -259,6 +259,7 @@ def read(directory: Path) -> Term:
     add_late_rules(term, table.table("late").check_keys(*SETTINGS))
     labs = table.table("lab").check_keys(*allowed_assignments(directory))
     # A lab's guided form would reveal the design that its open form asks for.
+    # given_away() finds such pairs, as in [lab.2] with [lab.2-open].
     for name, reason in assignments.given_away(list(labs.values)).items():
         labs.refuse(name, reason)
     for name in labs.values:
@@ -271,7 +272,7 @@ def read(directory: Path) -> Term:
 def allowed_assignments(directory: Path) -> list[str]:
     """Returns the names of the assignments that a term may have: the course's graded
     labs, and those that the term has already handed out."""
-    graded = [name for name in assignments.NAMES if name != "0"]
+    graded = [name for name in assignments.NAMES if name != "0"]  # lab 0 has no grade
     records = directory.glob("record/lab*.json")
     return graded + [path.stem.removeprefix("lab") for path in records]
 

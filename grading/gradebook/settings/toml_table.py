@@ -27,7 +27,7 @@ def nearest_hint(text: str, names: Iterable[str]) -> str:
     """Returns a hint that names the most similar of `names`, for the end of an error
     message."""
     known = {name.casefold(): name for name in names}
-    similar = difflib.get_close_matches(text.casefold(), known, 1, 0)
+    similar = difflib.get_close_matches(text.casefold(), known, n=1, cutoff=0)
     return f'; the nearest is "{known[similar[0]]}"' if similar else ""
 
 
@@ -133,6 +133,7 @@ def parse_toml(path: Path) -> TomlTable:
     library = "tomllib" if sys.version_info >= (3, 11) else "tomli"
     toml = libraries.load(library, path.name)
     try:
+        # Accepts the same encodings as a CSV file; only the advice is different.
         text, _ = spreadsheet.decode(str(path), path.read_bytes())
     except Fatal as error:
         message = str(error).replace(spreadsheet.SAVE_AS, "save it as text in UTF-8")
