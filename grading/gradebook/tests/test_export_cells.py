@@ -1,4 +1,6 @@
 """Tests how an export reads a roster's cells, and which students get a row."""
+import os
+
 import pytest
 
 from grading.formats.spreadsheet import Table
@@ -275,6 +277,9 @@ def test_canvas_would_copy_points_to_a_teammate(place, entry, is_warned):
     builders.override(place, entry)
     import_file = export(place, canvas(), team)
     assert (import_file.lms.team_warning in import_file.remarks) == is_warned
+    assert export(place, canvas("90", "85"), team).remarks.keys() <= {
+        lms_import.POINTS_KEPT
+    }
 
 
 def test_reports_of_an_upload_that_canvas_lists_for_two_teams_are_kept_apart(place):
@@ -289,3 +294,165 @@ def test_reports_of_an_upload_that_canvas_lists_for_two_teams_are_kept_apart(pla
     assert not shared("canvas", "ann_1_8_lab.zip", "bob_2_9_lab.zip")
     assert not shared("canvas", "ann", "bob")
     assert not shared("ilias", "ann_1_8_lab.zip", "bob_2_8_lab.zip")
+
+
+def test_rows_follow_the_roster_and_keep_only_the_importers_columns(place):
+    roster = "Student,ID,Section,Quiz (6),Lab 2 (7)\nbob,2,A,1,\nann,1,A,1,\n"
+    enrolled(place, canvas())
+    both = a_result("ann", "ann", "1"), a_result("bob", "bob", "2")
+    import_file = export(place, roster, *both)
+    assert list(rows_of(import_file)) == ["bob", "ann"]
+    assert b"Quiz" not in import_file.contents()
+
+
+def test_an_old_roster_is_named_with_the_command_that_takes_a_new_one(place, capsys):
+    def write():
+        book = a_book(place, [a_result("ann", "ann", "1")])
+        return lms_import.write_import_file("canvas", place, book)[0]
+
+    enrolled(place, canvas())
+    path = write()
+    assert "older than the last export" not in capsys.readouterr().err
+    enrolled(place, canvas("90"))
+    os.utime(path, (2**32, 2**32))
+    write()
+    assert "pass a newer one to `export 2 canvas`" in capsys.readouterr().err
+
+
+def test_a_student_outside_the_roster_is_named_unless_excused(place):
+    def remarks():
+        book = a_book(place, [a_result("ann", "ann", "1"), a_result("bob", "bob", "2")])
+        roster = book.people.current_roster
+        del roster.rows[next(iter(roster.rows))]
+        return lms_import.build_import_file("canvas", place, book).remarks
+
+    enrolled(place, canvas())
+    assert remarks() == {lms_import.NO_ROW: ["ann"]}
+    builders.override(place, "ann,,excused,ill")
+    assert remarks() == {}
+
+
+# --- Canvas's deduction for late work ----------------------------------------
+
+
+def late_export(place, cell, path="ann_LATE_1_8_lab.zip", late=True):
+    """Ann has 45 of the column's 50 points. Bob has his 0."""
+    ann = a_result("ann", "ann", "1", path=path, late=late)
+    return export(place, canvas(cell, "0", maximum="50"), ann)
+
+
+def shares_of(import_file):
+    return list(import_file.book.lms_late_shares.values())
+
+
+def test_the_share_that_canvas_leaves_is_known_after_the_import(place):
+    first = late_export(place, "")
+    assert shares_of(first) == [None]
+    assert "late students (1) get their full points" in first.warnings()[0]
+    assert shares_of(late_export(place, "45")) == [0.9]
+    for _ in range(2):
+        deducted = late_export(place, "40")
+        assert (shares_of(deducted), deducted.rows) == ([0.8], [])
+        assert deducted.warnings() == []
+    assert shares_of(late_export(place, "0")) == [0]
+
+
+@pytest.mark.parametrize(
+    "cell, fields",
+    [
+        ("46", {}),
+        ("EX", {}),
+        ("40", {"late": False}),
+        ("40", {"path": "submission_8"}),
+    ],
+)
+def test_only_a_lower_grade_for_a_late_upload_to_canvas_is_a_deduction(
+    place, cell, fields
+):
+    late_export(place, "", **fields)
+    import_file = late_export(place, cell, **fields)
+    assert list(import_file.remarks) == [lms_import.POINTS_KEPT]
+    assert shares_of(import_file) == ([] if fields else [None])
+
+
+@pytest.mark.parametrize(
+    "total, rows, remark",
+    [(60, {"ann": "30"}, "TAKEN_FOR_DEDUCTION"), (80, {}, "IMPORT_IGNORED")],
+)
+def test_new_points_after_a_deduction_get_a_remark(place, total, rows, remark):
+    late_export(place, "")
+    late_export(place, "40")
+    builders.override(place, f"ann,,{total},r")
+    import_file = late_export(place, "40")
+    assert rows_of(import_file) == rows
+    assert list(import_file.remarks) == [getattr(lms_import, remark)]
+
+
+def test_a_deduction_stays_known_when_a_timely_attempt_counts(place):
+    late_export(place, "")
+    late_export(place, "40")
+    assert shares_of(late_export(place, "40", late=False)) == [0.8]
+
+
+def test_a_late_students_zero_was_for_missing_work(place):
+    assert rows_of(late_export(place, "0")) == {"ann": "45"}
+
+
+def test_a_zero_after_a_typed_grade_is_not_for_missing_work(place):
+    export(place, canvas())
+    both = a_result("ann", "ann", "1"), a_result("bob", "bob", "2")
+    for cell in "", "50":
+        export(place, canvas("90", cell), *both)
+    assert rows_of(export(place, canvas("90", "0"), *both)) == {}
+
+
+# --- Moodle's worksheet ------------------------------------------------------
+
+
+def moodle_export(place, grade="", comment="", maximum="100"):
+    enrolled(
+        place,
+        "Identifier,Full name,Grade,Maximum Grade,Last modified (grade),"
+        f'Feedback comments\nParticipant 1,Ann Ames,{grade},{maximum},-,"{comment}"\n',
+    )
+    book = a_book(place, [a_result("ann", "Ann Ames")])
+    import_file = lms_import.build_import_file("moodle", place, book)
+    import_file.history.save()
+    return import_file
+
+
+def test_a_new_comment_alone_is_worth_a_row(place):
+    (row,) = moodle_export(place).rows
+    assert row[-1].startswith("90 of 100 points;")
+    assert moodle_export(place, "90", row[-1]).rows == []
+    builders.override(place, "ann ames,,,neat")
+    (row,) = moodle_export(place, "90", row[-1]).rows
+    assert row[-1].endswith("; neat")
+
+
+def test_a_typed_comment_stays(place):
+    import_file = moodle_export(place, comment="a < b, isn't it")
+    assert import_file.rows[0][-1] == "a &lt; b, isn't it"
+    assert list(import_file.remarks) == [lms_import.FORMATTING_LOST]
+    import_file = moodle_export(place, "90", "a < b, isn't it")
+    assert (import_file.rows, import_file.remarks) == ([], {})
+
+
+def test_moodle_may_skip_a_zero(place):
+    assert moodle_export(place).remarks == {}
+    builders.override(place, "ann ames,,0,copied")
+    import_file = moodle_export(place)
+    assert list(import_file.remarks) == [import_file.lms.zero_warning]
+
+
+def test_points_that_moodle_has_rounded_are_replaced_without_a_remark(place):
+    builders.override(place, "ann ames,,37.25,r")
+    moodle_export(place)
+    builders.override(place, "ann ames,,50,r")
+    import_file = moodle_export(place, "37")
+    assert (len(import_file.rows), import_file.remarks) == (1, {})
+    assert import_file.book.lms_late_shares == {}
+
+
+def test_a_worksheet_without_a_maximum_is_refused(place):
+    assert "has no maximum grade" in error_of(moodle_export, place, "", "", "")

@@ -4,6 +4,7 @@ import pytest
 from grading.commands.term import deadline_commands
 from grading.gradebook.exports import lms_import, term_reports, term_table
 from grading.gradebook.ledger.term_ledger import Ledger
+from grading.gradebook.scoring.grades import Doubt
 from grading.gradebook.settings import term_settings
 from grading.gradebook.tests.stored_term import CANVAS, StoredTerm
 from grading.support import terminal
@@ -111,3 +112,37 @@ def test_the_page_links_to_each_report_that_counts(totals):
     assert page.count("/pages/") == 2
     totals.book.grades[totals.ann].excused = True
     assert term_reports.html_page(totals.table()).count(b"/pages/") == 1
+
+
+def test_enrolled_students_come_first_and_others_get_a_note(totals):
+    table = totals.table()
+    assert "roster" not in str(table.rows[totals.ann].notes)
+    table.ledger.enrolled_uids.remove(totals.ann)
+    table = totals.table()
+    assert list(table.rows) == [totals.bob, totals.ann]
+    assert table.rows[totals.ann].notes == ["no longer on the roster"]
+
+
+def test_a_withheld_grade_or_unknown_lateness_gets_a_note(totals):
+    grade = totals.book.grades[totals.ann]
+    grade.counted.days_late = None
+    assert term_table.note_on(grade) == "lateness unknown"
+    grade.doubts = [Doubt("whose is it?")]
+    assert term_table.note_on(grade) == "whose is it?"
+    assert totals.table().rows[totals.ann].total is None
+    assert totals.exported(totals.ann) == "lab 1-a: whose is it?"
+
+
+def test_free_days_do_not_fall_below_zero(totals):
+    totals.book.grades[totals.ann].free_days_used = 4
+    assert totals.table().rows[totals.ann].late_days_left == 0
+
+
+def test_a_total_names_the_downloads_that_it_rests_on(totals):
+    download, roster = term_reports.source_files(totals.book)
+    assert download.path.endswith("/in") and roster.path.endswith("/list.csv")
+    assert roster.time == totals.book.people.current_roster.event.time
+    table = totals.table()
+    assert len(term_reports.source_lines(table)) == 3
+    table.books = {}
+    assert term_reports.source_lines(table) == []

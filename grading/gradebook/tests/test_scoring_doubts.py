@@ -17,6 +17,7 @@ from grading.gradebook.tests.scoring_inputs import (
     ungraded,
     upload,
 )
+from grading.results.results import Seen
 
 # --- work that is not graded -------------------------------------------------
 
@@ -215,6 +216,12 @@ def test_a_time_is_needed_to_order_an_upload_among_timed_ones():
     assert outcome(upload("a", -1, seen=(21, 21)), upload("b", by_hand=True)) == 40
     too_late = upload("a", 15, seen=(21, 21))
     assert outcome(too_late, upload("b", by_hand=True)) == 40
+
+
+def test_a_result_that_does_not_say_when_it_came_contradicts_no_time():
+    attempt = upload("a")
+    attempt.result.seen = Seen(0, 0)
+    assert outcome(attempt, entry("uploaded", at(1))) == 36
 
 
 def test_an_entry_cannot_date_files_after_their_download():
@@ -503,6 +510,7 @@ def test_an_entry_that_is_older_than_several_attempts_may_mean_any():
     assert not is_unclear(entry("days", 0, basis=facts()), files="a")
     assert not is_unclear(entry("days", 0, label="b", basis=facts()))
     assert is_unclear(entry("days", 0, basis=facts(upload("a", 1))))
+    assert not is_unclear(entry("days", 0, basis=Facts(("a", "b"))))
 
 
 def test_an_entry_from_before_the_journal_is_unclear_if_the_facts_may_have_changed():

@@ -96,6 +96,7 @@ def test_an_archive_graded_by_hand_inherits_the_lateness_of_an_upload():
 def test_the_latest_attempt_that_can_earn_points_counts(fields, winner):
     grade = ann(upload("old", -2), upload("new", -1, **fields))
     assert grade.counted.attempt.label == winner
+    assert grade.why_counted.startswith("it is the latest one")
     assert grade.why_counted.endswith("that can earn points") == (winner == "old")
 
 

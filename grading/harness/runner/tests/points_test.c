@@ -131,6 +131,8 @@ START_TEST(a_twin_gets_the_largest_number_of_seeds)
     ck_assert_int_eq(test_published_seeds(&lab.run, twin), 7);
     twin->about.published_seeds = 9;
     ck_assert_int_eq(test_published_seeds(&lab.run, twin), 9);
+    graded->program = "core_test";
+    ck_assert_ptr_null(test_find_graded(&lab.run, twin));
     const struct test *single = add_simulated(&lab, "b");
     ck_assert_int_eq(test_published_seeds(&lab.run, single), 0);
 }
