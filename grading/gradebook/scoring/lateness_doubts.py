@@ -63,7 +63,7 @@ class LatenessChecker:
         """Returns a doubt if a roster shows a longer extension than the grade has."""
         team = self.deadline.team_of(grade)
         extensions = self.deadline.uncertain_extensions_of(team)
-        if grade.due is None or not extensions:
+        if grade.due is None:
             return None
         unreadable = [extension.id for extension in extensions if extension.end is None]
         if unreadable and not self._has_extension_in_late_csv(team):
