@@ -53,7 +53,8 @@ def parse_as_version_5():
         **vars(typing),
         **{"argparse": argparse, "os": os, "Bad": Fatal, "LEVELS": LEVELS},
         **{"actions": usage, "judge": judge, "assignments": assignments},
-        **{"term_settings": term_settings, "__doc__": ""},
+        **{"term_settings": mock.Mock(REVEAL=term_settings.REVEAL_CHOICES)},
+        "__doc__": "",
     }
     exec(compile(script, "grade", "exec"), names)
     return names["arguments"]
@@ -101,6 +102,8 @@ def test_command_lines_of_version_5_mean_the_same(parse_as_version_5, line):
         except Fatal:
             continue
         new = vars(usage.arguments(words))
+        if "format" in new:  # only the name of this operand has changed
+            new["what"] = new["format"]
         if "words" in new:  # a missing operand is now empty
             new["words"] = list(filter(None, new["words"]))
         # A term's command lacks the options that it does not take.
