@@ -80,6 +80,22 @@ def was_graded_before(attempt: Attempt, other: Attempt) -> bool:
     return attempt.result.seen.first <= other.result.seen.last
 
 
+def replaced_uploads(archive: Attempt, uploads: list[Attempt]) -> list[Attempt]:
+    """Returns the uploads that an archive graded by hand replaces (rule 2).
+
+    These are the uploads that were graded before it, and any older upload of the same
+    files. A roster in the wrong time zone can make one upload look like two.
+    """
+    graded = [upload for upload in uploads if was_graded_before(upload, archive)]
+
+    def is_older_copy(upload: Attempt) -> bool:
+        if upload.time is None or upload.time.timestamp() > archive.result.seen.first:
+            return False
+        return any(has_same_files(upload, other) for other in graded)
+
+    return [upload for upload in uploads if upload in graded or is_older_copy(upload)]
+
+
 def predecessors(attempt: Attempt, lms_ordered: list[Attempt]) -> list[Attempt]:
     """Returns the attempts that precede one without a time or number (rule 2).
 
@@ -93,6 +109,7 @@ def predecessors(attempt: Attempt, lms_ordered: list[Attempt]) -> list[Attempt]:
         identical = [other for other in lms_ordered if has_same_files(other, attempt)]
         if identical:
             return identical
+        return replaced_uploads(attempt, lms_ordered)
     if limit := attempt.not_after:
         return [other for other in lms_ordered if other.time and other.time <= limit]
     return [other for other in lms_ordered if was_graded_before(other, attempt)]
@@ -103,10 +120,11 @@ def time_sources(attempt: Attempt, attempts: list[Attempt]) -> list[Attempt]:
     if not attempt.by_hand:
         return []
     uploads = [other for other in attempts if not other.by_hand]
+    replaced = replaced_uploads(attempt, uploads)
     return [
         upload
         for upload in uploads
-        if has_same_files(upload, attempt) or was_graded_before(upload, attempt)
+        if has_same_files(upload, attempt) or upload in replaced
     ]
 
 

@@ -417,13 +417,16 @@ def test_the_same_files_at_another_time_are_another_attempt(course):
     assert course.exported(sheet("2020-10-25 12:00")) == {"Ann": "36"}
 
 
-def test_the_same_files_may_come_again_after_an_archive_graded_by_hand(course):
+@pytest.mark.parametrize("day, points", [(25, "36"), (21, "10")])
+def test_the_same_files_replace_an_archive_only_if_uploaded_later(course, day, points):
+    course.term.set_clock(datetime(2020, 10, 22, 12).timestamp())
     course.moodle("one two", sheet("2020-10-20 12:00"))
     path = course.term.write("../Ann Ames/app_wc.c", "one")
     course.run("1-a", os.path.dirname(path))
     assert course.exported(sheet("2020-10-20 12:00")) == {"Ann": "10"}
-    course.moodle("one two", sheet("2020-10-25 12:00"))
-    assert course.exported(sheet("2020-10-25 12:00")) == {"Ann": "36"}
+    course.term.set_clock(datetime(2020, 10, 26, 12).timestamp())
+    course.moodle("one two", sheet(f"2020-10-{day} 12:00"))
+    assert course.exported(sheet(f"2020-10-{day} 12:00")) == {"Ann": points}
 
 
 def test_earlier_files_without_a_worksheet_may_be_a_new_upload(course):

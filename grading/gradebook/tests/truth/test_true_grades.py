@@ -19,7 +19,7 @@ from grading.gradebook.tests.truth.timeline import Term
 
 # Terms with many kinds of doubts.
 DEFAULT_SEEDS = [*range(2009, 2015), 2019, 2030, *range(2033, 2037)]
-DEFAULT_SEEDS += [2056, 2074, 2180, 2188, 3025, 70169, 90087, 90305]
+DEFAULT_SEEDS += [2056, 2074, 2180, 2188, 3025, 70169, 90087, 90305, 90737]
 MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 # The default terms must contain these, or the test would pass without effort.
 EXPECTED = [
