@@ -5,7 +5,11 @@ import pytest
 
 from grading.formats.spreadsheet import Table
 from grading.gradebook.exports import grade_column, lms_import, report_paths
-from grading.gradebook.exports.export_history import ColumnHistory, Origin
+from grading.gradebook.exports.export_history import (
+    ColumnHistory,
+    ExportHistory,
+    Origin,
+)
 from grading.gradebook.exports.grade_column import GradeColumn
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.scoring import points
@@ -124,7 +128,7 @@ def test_the_last_known_value_counts_as_exported():
 
 def test_only_files_that_say_something_new_are_recorded():
     history = ColumnHistory([{}])
-    for file in {"1": "10"}, {"2": "20"}, {"2": "20"}, {}, {"1": "10"}:
+    for file in {"1": "10"}, {"2": "20"}, {"2": "20"}, {"1": "10"}, {}:
         history.add_file(dict(file))
     assert history.files == [{"1": "10"}, {"2": "20"}, {"1": "10"}]
     assert history.with_points == ["1", "2"]
@@ -159,6 +163,23 @@ def test_a_cell_that_has_not_changed_shows_no_import():
     history = ColumnHistory(files, last_listed={"2": "5"})
     history.read_download({"1": "10", "2": "5"}, "first")
     assert history.origin("1") is Origin.UNDECIDED
+
+
+def test_an_emptied_cell_does_not_show_that_a_file_was_not_imported():
+    def origin(**last_listed):
+        files = [{"ann": "10"}, {"ann": "20", "bob": "5"}]
+        history = ColumnHistory(files, last_listed)
+        history.read_download({"ann": "10", "bob": ""}, "first")
+        return history.origin("ann")
+
+    assert origin() is Origin.EXPORTED
+    assert origin(bob="3") is Origin.UNDECIDED
+
+
+def test_the_first_releases_file_counts_only_for_its_own_column(place):
+    builders.write(f"{place}/export", "canvas.csv", "Student,ID,Lab\nann,1,9\n")
+    for title, cells in ("Lab", {"1": "9.00"}), ("Quiz", {}):
+        assert ExportHistory(place, "canvas", ("id",)).column(title).files == [cells]
 
 
 # --- the rows ----------------------------------------------------------------
@@ -388,6 +409,12 @@ def test_new_points_after_a_deduction_get_a_remark(place, total, rows, remark):
     assert list(import_file.remarks) == [getattr(lms_import, remark)]
 
 
+def test_a_changed_deduction_is_recognized(place):
+    for cell in "", "45", "40":
+        late_export(place, cell)
+    assert shares_of(late_export(place, "35")) == [0.7]
+
+
 def test_a_deduction_stays_known_when_a_timely_attempt_counts(place):
     late_export(place, "")
     late_export(place, "40")
@@ -448,10 +475,10 @@ def test_moodle_may_skip_a_zero(place):
 def test_points_that_moodle_has_rounded_are_replaced_without_a_remark(place):
     builders.override(place, "ann ames,,37.25,r")
     moodle_export(place)
+    assert moodle_export(place, "37").book.lms_late_shares == {}, "it is no deduction"
     builders.override(place, "ann ames,,50,r")
     import_file = moodle_export(place, "37")
     assert (len(import_file.rows), import_file.remarks) == (1, {})
-    assert import_file.book.lms_late_shares == {}
 
 
 def test_a_worksheet_without_a_maximum_is_refused(place):

@@ -1,6 +1,7 @@
 """Tests the details of the files for Gradescope, JUnit and GitHub, and of feedback."""
 import io
 import json
+import os
 import tarfile
 import xml.etree.ElementTree as ET
 import zipfile
@@ -171,6 +172,13 @@ def test_outside_of_a_workflow_only_annotations_are_printed(place, monkeypatch, 
     monkeypatch.delenv("GITHUB_STEP_SUMMARY", raising=False)
     assert github.export_github(place, a_book(place, [a_result("ann", "ann")])) == []
     assert capsys.readouterr().out.startswith("::error title=")
+
+
+def test_the_summary_ends_at_githubs_limit(place, monkeypatch):
+    monkeypatch.setenv("GITHUB_STEP_SUMMARY", f"{place}/summary")
+    result = a_result("ann", "ann", title="x" * 2**20)
+    (path,) = github.export_github(place, a_book(place, [result]))
+    assert os.path.getsize(path) == 2**20
 
 
 # --- feedback and reports ----------------------------------------------------

@@ -238,6 +238,15 @@ def test_a_check_costs_its_price(step, twin, finding, failed, caps, goes_on):
     assert tally.checked.free == []
 
 
+@pytest.mark.parametrize("is_adjusted", [False, True])
+def test_failed_twins_together_cost_no_more_than_the_cap(is_adjusted):
+    tally = a_tally(is_adjusted)
+    tally.work.tests[0].points, tally.work.tests[2].points = 8, 2
+    for twin in "small", "medium":
+        tally.charge(probe(Step.SEEDS, twin), a_row("waited"))
+    assert (failed_tests(tally), len(tally.checked.caps)) == (["small"], 1)
+
+
 def test_a_check_that_has_judged_a_part_is_not_recorded_as_left_out():
     tally = a_tally()
     tally.charge(probe(Step.SEEDS, "medium"), a_row("waited"))

@@ -218,6 +218,8 @@ START_TEST(a_part_at_its_cap_loses_no_more)
     ck_assert_ptr_null(points_of_part(&lab.run, "A").capped_by);
     ck_assert(!points_are_at_stake(&lab.run, "A", STEP_SEEDS));
     ck_assert_int_eq(points_after(&lab, "a", FINDING_WAITED), 300);
+    const struct test *check = &lab.tests[2];
+    ck_assert_uint_eq(check->price & PRICE_CAP, 0);
     ck_assert(!points_are_at_stake(&lab.run, "A", STEP_TEST));
 }
 END_TEST
@@ -319,6 +321,7 @@ static const struct story {
     // A lost test is not repeated, but may still give a wrong answer.
     {true, 3, 4, {CRASHED, CRASHED, CRASHED, PASSED}, CRASHED, true},
     {true, 2, 3, {CRASHED, CRASHED, WRONG}, WRONG, true},
+    {false, 2, 5, {CRASHED, CRASHED, CRASHED, CRASHED, WRONG}, WRONG, true},
 };
 
 static void expect_story(const struct story *story)
