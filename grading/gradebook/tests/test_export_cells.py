@@ -165,6 +165,14 @@ def test_a_cell_that_has_not_changed_shows_no_import():
     assert history.origin("1") is Origin.UNDECIDED
 
 
+def test_a_stored_history_keeps_its_origins(place):
+    history = ExportHistory(place, "canvas", ("id",))
+    history.column("Lab").read_download({"1": "10"}, "first")
+    history.save()
+    stored = ExportHistory(place, "canvas", ("id",))
+    assert stored.column("Lab").origin("1") is Origin.BY_HAND
+
+
 def test_an_emptied_cell_does_not_show_that_a_file_was_not_imported():
     def origin(**last_listed):
         files = [{"ann": "10"}, {"ann": "20", "bob": "5"}]
@@ -431,6 +439,22 @@ def test_a_zero_after_a_typed_grade_is_not_for_missing_work(place):
     for cell in "", "50":
         export(place, canvas("90", cell), *both)
     assert rows_of(export(place, canvas("90", "0"), *both)) == {}
+
+
+def test_a_zero_for_work_that_was_withheld_is_not_for_missing_work(place):
+    unjudged = a_result("ann", "ann", "1", word="infrastructure")
+    (remark,) = export(place, canvas(), unjudged).remarks
+    assert remark.startswith("left out (")
+    assert rows_of(export(place, canvas("0"))) == {}
+
+
+def test_canvas_deducts_nothing_if_the_grader_does_or_there_is_no_work(place):
+    import_file = late_export(place, "")
+    ann, bob = import_file.book.grades.values()
+    may_have_deduction = import_file.cells.may_have_deduction
+    assert list(map(may_have_deduction, (ann, bob, None))) == [True, False, False]
+    import_file.book.rules.percent_a_day = 10
+    assert not may_have_deduction(ann)
 
 
 # --- Moodle's worksheet ------------------------------------------------------

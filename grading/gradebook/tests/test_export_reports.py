@@ -131,3 +131,11 @@ def test_a_report_goes_to_a_group_only_if_that_has_just_its_authors(
         row.team = changed.get(row.name.split()[0], row.team)
     found = report_paths.current_moodle_group(book, book.scored[0][0])
     assert (found and found.lower()) == group
+
+
+def test_a_groups_report_goes_to_the_directories_of_its_present_group(place):
+    book = reds_book(place, worksheet(Ann="Red", Bob="Red", Cy="Blue"))
+    result = book.scored[0][0]
+    assert report_paths.moodle_directories(book, result) == ["Red_13"]
+    book.counted_attempt(result).attempt.group = "another"
+    assert report_paths.moodle_directories(book, result) == []

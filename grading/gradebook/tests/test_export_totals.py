@@ -146,3 +146,11 @@ def test_a_total_names_the_downloads_that_it_rests_on(totals):
     assert len(term_reports.source_lines(table)) == 3
     table.books = {}
     assert term_reports.source_lines(table) == []
+
+
+def test_missing_work_counts_as_zero_and_an_excuse_does_not_count(totals):
+    grade = totals.book.grades[totals.ann]
+    grade.counted = grade.score = None
+    assert totals.exported(totals.ann) == pytest.approx(200 / 3)
+    grade.excused = True
+    assert totals.exported(totals.ann) == 100
