@@ -75,21 +75,25 @@ static struct calls await_calls(struct cluster *c, int count)
 }
 
 // Assigns the shard to b while the groups cannot reach each other. Returns the
-// partition's fault number.
-static unsigned prepare_move(struct cluster *c, unsigned shard)
+// partition's fault number. `stranded` is a server that will miss this move,
+// or NULL. On a busy machine, that can be any server of its group.
+static unsigned prepare_move(struct cluster *c, unsigned shard,
+                             const struct server *stranded)
 {
+    ptrdiff_t rank = stranded == NULL ? 1 : (stranded - servers + 1) % REPLICAS;
     wait_ticks(c, 2 * FLIGHT); // the previous move's calls end
     cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
     unsigned partition = cluster_last_fault(c);
     move(c, shard, 'b');
-    await_transit(c, "a2", "b2", shard);
+    await_transit(c, servers[rank].name, servers[REPLICAS + rank].name, shard);
     return partition;
 }
 
 // Moves the shard to b, until call number `step` is in flight.
-static struct calls move_until(struct cluster *c, unsigned shard, int step)
+static struct calls move_until(struct cluster *c, unsigned shard, int step,
+                               const struct server *stranded)
 {
-    unsigned partition = prepare_move(c, shard);
+    unsigned partition = prepare_move(c, shard, stranded);
     delay_between(c, FLIGHT, FLIGHT);
     cluster_undo(c, partition);
     struct calls calls = await_calls(c, step);
@@ -128,7 +132,7 @@ static struct straggler strand(struct cluster *c, const struct server *server,
 static struct straggler strand_caller(struct cluster *c, unsigned shard,
                                       int step, enum call_end end)
 {
-    return strand(c, move_until(c, shard, step).caller, end);
+    return strand(c, move_until(c, shard, step, NULL).caller, end);
 }
 
 // --- Values ----------------------------------------------------------------
@@ -212,7 +216,7 @@ static void a_shard_survives_the_crash_of_its_first_receiver(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
     write_values(c, shard, 'x', 1);
-    const struct server *alone = move_until(c, shard, 1).at_b;
+    const struct server *alone = move_until(c, shard, 1, NULL).at_b;
     cluster_partition(c, alone->name, alone->peers, CUT_SILENT);
     cluster_partition(c, alone->peers, GROUP_A, CUT_REFUSE);
     wait_ticks(c, LONG);
@@ -226,7 +230,7 @@ static void a_move_outlasts_deleted_sockets(struct cluster *c)
 {
     unsigned shard = begin_two_groups(c);
     write_values(c, shard, 'x', LARGE);
-    struct calls calls = move_until(c, shard, 1);
+    struct calls calls = move_until(c, shard, 1, NULL);
     cluster_delete_socket(c, calls.at_a->name);
     cluster_delete_socket(c, calls.at_b->name);
     expect_values(c, shard, 'x', LARGE);
@@ -306,7 +310,7 @@ static void meet_in_an_old_move(struct cluster *c, unsigned shard)
         strand(c, &servers[(s.server - servers + REPLICAS) % SERVERS], LOST);
     return_to_a(c, shard);
     write_values(c, shard, 'm', 1);
-    unsigned partition = prepare_move(c, shard);
+    unsigned partition = prepare_move(c, shard, s.server);
     cluster_partition(c, s.server->peers, s.server->others, CUT_REFUSE);
     cluster_partition(c, s.server->name, called.server->peers, CUT_REFUSE);
     cluster_undo(c, partition);
@@ -327,7 +331,7 @@ static void requests_of_an_old_move_change_nothing(struct cluster *c)
         struct straggler s = strand_caller(c, shard, step, LOST);
         return_to_a(c, shard);
         write_values(c, shard, (char)('0' + step), 1);
-        unsigned partition = prepare_move(c, shard);
+        unsigned partition = prepare_move(c, shard, s.server);
         cluster_partition(c, s.server->peers, s.server->others, CUT_REFUSE);
         cluster_undo(c, partition);
         cluster_undo(c, s.from_others);
@@ -341,7 +345,7 @@ static void requests_of_an_old_move_change_nothing(struct cluster *c)
 // has caught up with its own group.
 static void fall_behind_by_a_move(struct cluster *c, unsigned shard)
 {
-    unsigned partition = prepare_move(c, shard);
+    unsigned partition = prepare_move(c, shard, NULL);
     cluster_partition(c, "b3", "b1 b2", CUT_REFUSE);
     unsigned behind = cluster_last_fault(c);
     cluster_undo(c, partition);
@@ -365,9 +369,9 @@ static void replies_of_an_old_move_change_nothing(struct cluster *c)
         return_to_a(c, shard);
         write_values(c, shard, (char)('0' + step), LARGE);
         if (step == 1)
-            prepare_move(c, shard);
+            prepare_move(c, shard, s.server);
         else
-            move_until(c, shard, step);
+            move_until(c, shard, step, s.server);
         cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
         cluster_undo(c, s.from_peers);
         wait_ticks(c, WHILE);
