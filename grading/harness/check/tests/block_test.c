@@ -101,7 +101,8 @@ END_TEST
 // A student's copy has other line numbers than the course's.
 START_TEST(a_section_is_cited_without_a_line)
 {
-    ck_assert_int_eq(chdir(getenv("TMPDIR")), 0);
+    const char *scratch = getenv("TMPDIR");
+    ck_assert(scratch != NULL && chdir(scratch) == 0);
     ck_assert_int_eq(mkdir("lab9-x", 0777), 0);
     FILE *file = fopen("lab9-x/assignment.md", "we");
     fputs("# Lab\n### 1.1 One\nfirst\n#### 1.2 Two\nsecond\n## End\n", file);
