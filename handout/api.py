@@ -26,7 +26,9 @@ PACKAGE = re.compile(r"(?m)^package (\w+);")
 HOW_TO_READ = (
     "In C, a message `Ask` of the package `pb` is `Pb__Ask`, and starts as "
     "`PB__ASK__INIT`. Its `bytes` fields have `.data` and `.len`. A value `OK` of an "
-    "enum `Status` is `PB__STATUS__OK`. Codes such as A1 name rules that the "
+    "enum `Status` is `PB__STATUS__OK`. To convert a message to bytes and back, use "
+    "`pb__ask__get_packed_size`, `pb__ask__pack` and `pb__ask__unpack`. A service "
+    "`Echo` is `pb__echo__descriptor`. Codes such as A1 name rules that the "
     "assignment states in words."
 )
 LIBRARIES = ("common/kv/", "common/clerks/", "common/rpc/")  # the highest layer first
