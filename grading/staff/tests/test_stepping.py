@@ -17,6 +17,7 @@ import pytest
 
 from grading.staff.tests.builders import changes_of, copy_tree, on_terminal, run, show
 from grading.support import suites, workbench
+from handout import texts
 from handout.manual import website
 
 pytestmark = pytest.mark.slow
@@ -131,9 +132,9 @@ def test_the_first_view_shows_a_lost_put(broken):
     assert re.search(r'class="r fail".*NO_KEY', first)
     time = re.search(r"(\d+) ms test: kill s1", said)[1]
     assert abs(float(re.search(r">([\d.]+)</text>.*kill s1", first)[1]) - int(time)) < 1
-    path, line = re.search(r"(\S+/assignment.md):(\d+)", said).groups()
-    heading = Path(path).read_text().splitlines()[int(line) - 1]
-    assert f"section {heading.lstrip('# ')}</summary>" in first
+    number, path = re.search(r"\(section\s+([\d.]+)\)\s+(\S+)", said).groups()
+    title = texts.headings(Path(path).read_text())[number]
+    assert f"section {number} {title}</summary>" in first
     assert ["s2", "ServerInspect", "state", "PRIMARY"] in [
         [*change[1:4], change[4][0]["text"]] for change in changes_of(page) if change[4]
     ]
@@ -195,7 +196,7 @@ def test_a_failure_leads_to_the_line(broken, suite, code, words):
         assert words in " ".join(html.unescape(text).split())  # lines wrap
         assert f"lab2-pbservice/viewd.c:{line} (view_ping)" in text
         assert code[:20] in html.unescape(text)
-    if "crashes" in top:
+    if "crashes" in said:
         assert re.search(r'class="r bad fail".*views CRASH', page)
 
 
