@@ -146,6 +146,20 @@ def test_a_unit_test_runs_before_the_simulation_is_built(tmp_path):
 
 
 @pytest.mark.slow
+def test_a_program_follows_its_sources_after_another_library_lost_a_member(tmp_path):
+    """The program still uses that member, through a library that has not changed."""
+    copy_tree(tmp_path, "0")
+    server, nodes = tmp_path / "lab0-echo/server.c", "build/debug/sim/lab0.so"
+    assert run("make", nodes, "LAB=0", cwd=tmp_path).returncode == 0
+    with open(tmp_path / "build/debug/lib/linear.list", "a") as members:
+        members.write("build/debug/lab0-echo/server.o\n")
+    run("make", "build/gen/release", "LAB=0", cwd=tmp_path)
+    server.write_text(f'{server.read_text()}char edit_mark[] = "the last edit";\n')
+    assert run("make", nodes, "LAB=0", cwd=tmp_path).returncode == 0
+    assert b"the last edit" in (tmp_path / nodes).read_bytes()
+
+
+@pytest.mark.slow
 def test_files_that_an_interrupted_build_deleted_are_built_again(tmp_path):
     """The test programs are up to date, since they do not link the nodes."""
     copy_tree(tmp_path, "0")
