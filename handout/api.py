@@ -184,7 +184,8 @@ def page(
     paragraphs = [f"# Lab {name}: declarations", HOW_TO_READ]
     shown: set[Declaration] = set()
     for title, text in STEP.findall(assignment):
-        named = [known[n] for n in NAMED_DECLARATION.findall(text) if n in known]
+        names = NAMED_DECLARATION.findall(" ".join(text.split()))
+        named = [known[each] for each in names if each in known]
         new = [each for each in dict.fromkeys(named) if each not in shown]
         shown.update(new)
         if new:

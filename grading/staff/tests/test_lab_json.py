@@ -151,7 +151,7 @@ def test_the_page_shows_each_declaration_at_the_first_step_that_names_it():
         "lab1-a/assignment.md": b"Ignore `b_idle`.\n"
         b"### Step 1: one\n#### 1.1 Rule\n`b_count`, `B_MAX`, `Yours`, `unknown`\n"
         b"### Step 2: two\n`b_count`\n"
-        b"### Step 3: three\n`struct b`, `Ask`, `b_check`\n"
+        b"### Step 3: three\n`struct\nb`, `Ask`, `b_check`\n"
         b"## Going further\n`b_idle`\n",
     }
     headers = [path for path in files if not path.endswith(".md")]
