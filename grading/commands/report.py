@@ -45,12 +45,11 @@ def check(ledger: Ledger, out: str, lab: Lab,
     results_v1.convert(out)
     others = [n for n in attempts.graded_labs(out) if n != lab.number]
     late, lines = f"{out}/late.csv", point_files.read_overrides(out)
-    for path in [lines.path] * bool(lines.overrides) + \
-            [late] * os.path.exists(late):
-        if others:
-            raise Bad(f"{path}: may be meant for lab {others[0]}, which was "
-                      "graded into this directory, too: name another with "
-                      "--out")
+    if others and (lines.overrides or os.path.exists(late)):
+        path = lines.path if lines.overrides else late
+        raise Bad(f"{path}: may be meant for lab {others[0]}, which was "
+                  "graded into this directory, too: name another with "
+                  "--out")
     return ledger.book(out, lab.number,
                        [recording.of_graded(lab, g) for g in graded]).require_valid()
 

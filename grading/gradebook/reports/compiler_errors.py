@@ -12,7 +12,7 @@ PATH_CHAR = r"[^\n:'\"`]"
 # Matches an absolute path up to one of the course's top directories. That includes the
 # build directory, which the course's own objects name. Any other absolute path is
 # matched as the group "kept"; otherwise the search would restart at each slash in it.
-# For example, "/srv/grades/work/lab2-pbservice/x.c" becomes "lab2-pbservice/x.c", and
+# For example, "/srv/grades/lab2-pbservice/x.c" becomes "lab2-pbservice/x.c", and
 # "/usr/include/stdio.h" stays. half.*/ is the name of a tree while it is being built.
 HOST_PATH = re.compile(
     rf"(?m)(^|(?<=[\s'\"`(]))(/{PATH_CHAR}*?/"
