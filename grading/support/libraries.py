@@ -12,6 +12,10 @@ from grading.support.errors import Fatal
 DEBIAN = "/usr/lib/python3/dist-packages"
 
 
+def is_installed(name: str) -> bool:
+    return bool(util.find_spec(name) or machinery.PathFinder.find_spec(name, [DEBIAN]))
+
+
 def load(name: str, purpose: str) -> ModuleType:
     if not util.find_spec(name):
         spec = machinery.PathFinder.find_spec(name, [DEBIAN])
