@@ -1,10 +1,9 @@
 """Looks for gaps in the tests with a random sample of mutants: make mutants.
 
 The mutants (mutations.py) come from correct samples of the assignments whose
-protocol students design. A mutant is caught if it loses points. Simulated
-tests run first; unless MANY of them fail, a failure counts only if it also
-occurs between processes. mutants.txt must say of each survivor why no client
-can see it.
+protocol students design. A mutant is caught if it loses points: it fails a graded
+test's simulated twin, a unit test or a search. mutants.txt must say of each
+survivor why no client can see it.
 """
 import hashlib
 import os
@@ -20,7 +19,6 @@ from grading.support import suites, workbench
 
 ASSIGNMENTS = ("2-open", "3-open", "4-open", "5")
 REASONS = "grading/staff/bugs/mutants.txt"
-MANY = 3
 WORKERS = 3
 UNBUILT = "does not compile"
 
@@ -127,21 +125,18 @@ def lost_by(place: str, lab: str, tests: list[suites.Test]) -> str:
         return UNBUILT
     twins = {rules.in_processes(t): t for t in tests if t.simulated}
     graded = [t for t in tests if t.points and not t.simulated]
-    suspects = []
     for test in graded:
         if test.title in twins and fails_simulated(
             place, twins[test.title], test.about["repetitions"]
         ):
-            suspects.append(test)
-            if len(suspects) == MANY:
-                return suspects[0].title
+            return test.title
     others = [t for t in graded if t.title not in twins]
     if others and not builds(place, lab, [t.program for t in others]):
         return UNBUILT
     return next(
         (
             t.title
-            for t in suspects + others + searches
+            for t in others + searches
             if open_form.fails(place, t.program, t.title)
         ),
         "",
