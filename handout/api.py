@@ -3,6 +3,7 @@
 A step of an assignment names functions, types, constants and messages in
 backquotes. The page shows each of them with its comment, copied from its header,
 under the first step that names it. So students need not read whole headers.
+To show only a part of a type, a step writes "`struct b` (fields `x` and `y`)".
 """
 import os
 import re
@@ -16,9 +17,14 @@ FUNCTION = re.compile(  # a declaration or a definition, or a macro
     r"(?m)^(?!typedef|_Static)(?:#define |\w[^;{}()#=]*?)\b(\w+)"
     r"\((?:[^()]|\([^()]*\))*\)"
 )
-STEP = re.compile(r"(?ms)^### (Step \d+[^\n]*)(.*?)(?=^#{1,3} |\Z)")
+STEP = re.compile(r"(?ms)^### (Step \d+)[^\n]*(.*?)(?=^#{1,3} |\Z)")
 NAMED_FILE = re.compile(r"`([\w./-]+\.(?:h|proto))`")
-NAMED_DECLARATION = re.compile(r"`((?:struct |enum )?\w+)`")
+NAMED_DECLARATION = re.compile(r"`((?:struct |enum )?\w+)`(?: \(fields? ([^)]*)\))?")
+FIELD = re.compile(  # with the comments above it and beside it
+    r"(?m)^\n?(?:    //.*\n)*    \w[^;]*;.*\n(?: {5,}//.*\n)*"
+)
+FIELD_NAME = re.compile(r"\(\*(\w+)\)\(|(\w+)(?:\[\w+\]| = \d+)?[,;]")
+STUB = re.compile(r'not_implemented\("\w+ (\w+)"\)')
 TYPE = re.compile(r"(?m)^((?:struct|enum) \w+) \{")
 PROTO_TYPE = re.compile(r"(?m)^(?:message|enum|service) (\w+) \{")
 CONSTANT = re.compile(r"(?m)^    ([A-Z][A-Z0-9_]+)\b")
@@ -153,6 +159,42 @@ def index(headers: list[str], files: Mapping[str, bytes]) -> dict[str, Declarati
     return by_name
 
 
+def field_name(field: str) -> str:
+    match = FIELD_NAME.search(NOT_CODE.sub("", field))
+    if match is None:
+        return ""
+    return match[1] or match[2]
+
+
+def with_fields(declaration: Declaration, wanted: set[str]) -> Declaration:
+    """Leaves out the other fields of a struct or message. Returns all of it if no
+    field is wanted, or one that it lacks."""
+    present = set(map(field_name, FIELD.findall(declaration.text)))
+    if not wanted or not wanted < present:
+        return declaration
+    text = FIELD.sub(
+        lambda field: field[0] if field_name(field[0]) in wanted else "",
+        declaration.text,
+    )
+    text = text.replace("{\n\n", "{\n").replace("\n}", "\n    ...\n}")
+    return declaration._replace(text=text)
+
+
+def without_parameters(declaration: Declaration, stubs: set[str]) -> Declaration:
+    """Shortens the functions that students write: their stubs show the parameters."""
+    text = declaration.text
+    for name, signature in functions(text.encode()).items():
+        if name in stubs:
+            text = text.replace(signature, signature.partition("(")[0] + "(...)")
+    return declaration._replace(text=text)
+
+
+def named_in(step: str, known: Mapping[str, Declaration]) -> Iterator[Declaration]:
+    for name, fields in NAMED_DECLARATION.findall(" ".join(step.split())):
+        if name in known:
+            yield with_fields(known[name], set(re.findall(r"`(\w+)`", fields)))
+
+
 def link(page_path: str, header: str) -> str:
     return f"[{header}]({os.path.relpath(header, os.path.dirname(page_path))})"
 
@@ -182,10 +224,10 @@ def page(
     assignment = files.get(f"{os.path.dirname(path)}/assignment.md", b"").decode()
     known = index([header for header in headers if header not in written], files)
     paragraphs = [f"# Lab {name}: declarations", HOW_TO_READ]
+    stubs = {stub for each in written for stub in STUB.findall(files[each].decode())}
     shown: set[Declaration] = set()
     for title, text in STEP.findall(assignment):
-        names = NAMED_DECLARATION.findall(" ".join(text.split()))
-        named = [known[each] for each in names if each in known]
+        named = [without_parameters(each, stubs) for each in named_in(text, known)]
         new = [each for each in dict.fromkeys(named) if each not in shown]
         shown.update(new)
         if new:

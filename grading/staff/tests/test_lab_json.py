@@ -157,12 +157,58 @@ def test_the_page_shows_each_declaration_at_the_first_step_that_names_it():
     headers = [path for path in files if not path.endswith(".md")]
     page = api.page("lab1-a/api.md", "1", headers, files, ["lab1-a/peer.proto"])
     assert page.decode().split("\n## ")[1:-1] == [
-        "Step 1: one\n\n[common/b.h](../common/b.h):\n\n```c\n"
+        "Step 1\n\n[common/b.h](../common/b.h):\n\n```c\n"
         "// Returns a count.\nint b_count(void);\n\n"
         "enum {\n    B_MAX = 3, // at most\n};\n```\n",
-        "Step 3: three\n\n[common/b.h](../common/b.h):\n\n```c\n"
+        "Step 3\n\n[common/b.h](../common/b.h):\n\n```c\n"
         "struct b {\n    int first;\n\n    // Guarded by the lock.\n"
         "    int second;\n};\n\nint b_check(void);\n```\n\n"
         "[lab1-a/api.proto](api.proto), package `pb`:\n\n"
         "```proto\n// Asks.\nmessage Ask {\n}\n```\n",
     ]
+
+
+ENGINE = b"""// Adds both.
+int add(int a,
+        int b);
+int given(int a);
+
+struct engine {
+    int first; // goes on
+               // in this line
+
+    // Waits.
+    int (*wait)(void *self,
+                int last);
+    char names[MAX]; // of all; borrowed
+    int last;
+};
+"""
+
+
+def shown_for(step):
+    files = {
+        "lab1-a/engine.h": ENGINE,
+        "lab1-a/add.c": b'not_implemented("1a add");',
+        "lab1-a/assignment.md": f"### Step 1: one\n{step}\n".encode(),
+    }
+    page = api.page("lab1-a/api.md", "1", ["lab1-a/engine.h"], files, ["lab1-a/add.c"])
+    return page.decode().split("```")[1].removeprefix("c\n")
+
+
+def test_the_page_shows_only_the_fields_that_a_step_names():
+    assert shown_for("`struct engine` (fields `wait`\nand `names`)") == (
+        "struct engine {\n    // Waits.\n    int (*wait)(void *self,\n"
+        "                int last);\n    char names[MAX]; // of all; borrowed\n"
+        "    ...\n};\n"
+    )
+    assert shown_for("`struct engine` (field `last`)") == (
+        "struct engine {\n    int last;\n    ...\n};\n"
+    )
+    assert shown_for("`struct engine` (fields `last` and `gone`)") == shown_for(
+        "`struct engine`"
+    )
+
+
+def test_the_page_leaves_the_parameters_of_a_stub_to_the_starter_file():
+    assert shown_for("`add`") == "// Adds both.\nint add(...);\nint given(int a);\n"
