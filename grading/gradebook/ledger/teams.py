@@ -33,15 +33,16 @@ class Teams:
         # Each student's team, or a placeholder such as "N/A" for no team.
         self.name_by_uid = name_by_uid
         self.since = since  # the Unix time from which this version applies
-        self._members = members_by_team(name_by_uid)
+        # The uids of each team's members, by team_names.key_of() its name.
+        self.members_by_key = members_by_team(name_by_uid)
         # Inherited teams come from the term's roster or another one, and may not
         # apply to this deadline.
-        self.is_inherited = is_inherited and bool(self._members)
+        self.is_inherited = is_inherited and bool(self.members_by_key)
 
     @property
     def are_known(self) -> bool:
         """Whether these teams come from one of the deadline's own rosters."""
-        return bool(self._members) and not self.is_inherited
+        return bool(self.members_by_key) and not self.is_inherited
 
     def name_of(self, uid: str) -> str:
         """Returns the name of the student's team; "" if the student works alone."""
@@ -55,7 +56,7 @@ class Teams:
 
     def members_of(self, name: str) -> frozenset[str]:
         """Returns the uids of the members of the team with this name."""
-        return self._members.get(team_names.key_of(name), frozenset())
+        return self.members_by_key.get(team_names.key_of(name), frozenset())
 
     def updated_by(self, roster: RosterFile) -> "Teams":
         """Returns the next version of the teams, which a later roster shows."""

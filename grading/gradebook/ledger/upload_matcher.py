@@ -42,17 +42,20 @@ class UploadMatcher:
     """Matches one deadline's rosters with its results. Call add_download() and
     add_roster() in the order in which the grader received the files."""
 
-    def __init__(self, times: UploadTimes, parser: TimeParser) -> None:
+    def __init__(
+        self, times: UploadTimes, parser: TimeParser, team_history: list[teams.Teams]
+    ) -> None:
         self.times = times
         self.parser = parser
+        self.team_history = team_history  # each version of the teams, oldest first
         # By label: a copy of each result, whose `seen` covers only the downloads so
         # far.
         self.results: dict[str, Result] = {}
         self.results_by_owner: dict[str, list[Result]] = collections.defaultdict(list)
         self.results_by_group: dict[str, list[Result]] = collections.defaultdict(list)
         self.group_by_label: dict[str, str] = {}  # "" for an individual's upload
-        # By group: the uids of everyone who was ever in it.
-        self.all_members: dict[str, set[str]] = collections.defaultdict(set)
+        # By group: the uids of those whom a download has credited with its work.
+        self.owners_by_group: dict[str, set[str]] = collections.defaultdict(set)
         self.last_download = DownloadReceived(lab="", labels=[], seen=0)  # none yet
         self.newest_read_time = 0.0  # when the grader read the newest download
         self.roster_time = 0.0  # when the grader received the current roster
@@ -82,7 +85,7 @@ class UploadMatcher:
         result.seen = Seen(first=original.seen.first, last=0)
         self.results[result.label] = result
         self.group_by_label[result.label] = group
-        self.all_members[group].update(owners)
+        self.owners_by_group[group].update(owners)
         self.results_by_group[group].append(result)
         for uid in owners:
             self.results_by_owner[uid].append(result)
@@ -247,9 +250,18 @@ class UploadMatcher:
         groups = teams.members_by_team(teams.team_names_in(roster))
         for group, members in groups.items():
             row = roster.rows[min(members)]  # any member's row will do
-            for uid in self.all_members[group] - members:
+            for uid in self._members_so_far(group) - members:
                 self._record_evidence(roster, row, uid, self.results_by_group[group])
-            self.all_members[group] |= members
+
+    def _members_so_far(self, group: str) -> set[str]:
+        """Returns the uids of everyone who was in a group up to the current roster. The
+        teams' history also covers the worksheets whose times are unusable, which the
+        matcher never gets."""
+        members = set(self.owners_by_group[group])
+        for version in self.team_history:
+            if version.since <= self.roster_time:
+                members |= version.members_by_key.get(group, frozenset())
+        return members
 
     def _last_timely_moment(self, roster: RosterFile, row: Person) -> str:
         """Returns a moment that Gradescope treats as on time, or "" if there is none.

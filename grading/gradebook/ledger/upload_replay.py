@@ -31,7 +31,9 @@ class UploadReplay:
         self.people = book.people
         self.results_by_label = {result.label: result for result in results}
         self.parser = parser
-        self.matcher = UploadMatcher(book.upload_times, parser)
+        self.matcher = UploadMatcher(
+            book.upload_times, parser, book.people.team_history
+        )
         # By uid: the cells of the student's last worksheet that contradict the due
         # date.
         self.contradictions: dict[str, list[str]] = {}

@@ -434,6 +434,21 @@ def test_regrouping_changes_no_grade(term, command):
     assert final_points(term) == before
 
 
+def test_a_former_member_waits_for_the_groups_ungraded_upload(term):
+    """No download has group A's upload, and only a worksheet with unusable times shows
+    that Cy was in that group."""
+    moodle = Assignment(term, "5.1/regrouped", "02-02")
+    uploads = (moodle.directory / "submissions-1.list").read_text()
+    others = re.sub(r".*Group A.*\n", "", uploads)
+    listing = term.write("../others.list", others).removesuffix(".list")
+    wrong_zone = moodle.edited("worksheet-1", 'g -  - "', 'g - 3 hours late -  - "')
+    moodle.grade(listing, wrong_zone)
+    assert "does not fit the due date" in moodle.output
+    moodle.exported("worksheet-3")
+    moodle.run("confirm", "1-a", "Cy Cole")  # the teams are right
+    assert "an upload that is not graded" in moodle.run("explain", "Cy Cole")
+
+
 def test_who_csv_names_the_authors_if_the_new_groups_are_right(term):
     moodle = Assignment(term, "5.1/regrouped", "02-02")
     moodle.grade()
