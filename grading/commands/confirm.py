@@ -8,6 +8,10 @@ two kinds of doubts:
 - Evidence against the grade, such as an upload that the course system (LMS) no longer
   has. Confirming says to ignore it.
 
+The command names only a student, so it could settle a doubt that the instructor did not
+mean. It therefore refuses once if the student's doubt is not the one that the
+instructor was asked about.
+
 The confirmation is stored in the journal, the grading directory's log of events.
 
 A doubt of the first kind has `new_bases`: for each stale decision, the state of the
@@ -20,7 +24,7 @@ from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.records.events import DoubtsConfirmed
-from grading.gradebook.reports import derivation
+from grading.gradebook.reports import derivation, shown_grades
 from grading.gradebook.scoring.grades import Doubt, Grade
 from grading.support import terminal
 from grading.support.errors import Fatal
@@ -38,6 +42,7 @@ def confirm(directory: str, lab: str, students: list[str]) -> None:
         doubts_by_uid: dict[str, list[Doubt]] = {}
         for student in students:
             doubts_by_uid |= confirmable_doubts(book, student)
+        refuse_changed_doubts(book, doubts_by_uid)
         all_doubts = [doubt for doubts in doubts_by_uid.values() for doubt in doubts]
         add_to_journal(book, all_doubts)
         ledger.save()
@@ -46,6 +51,30 @@ def confirm(directory: str, lab: str, students: list[str]) -> None:
                 terminal.say(*describe_confirmation(book, book.grades[uid], doubt))
         confirmed_book = report.again(directory, lab)  # rewrites the reports
         report.show(confirmed_book, graded=[])  # prints only what has changed
+
+
+def refuse_changed_doubts(book: Book, doubts_by_uid: dict[str, list[Doubt]]) -> None:
+    """Raises Fatal if the instructor was asked about other doubts than these. The error
+    shows the new doubts, so the same command then succeeds."""
+    asked = shown_grades.asked_doubts(book)
+    lines, changed_uids = [], []
+    for uid, doubts in doubts_by_uid.items():
+        known = set(asked.get(shown_grades.stored_uid(book, uid), ()))
+        if known and not all(is_among(doubt, known) for doubt in doubts):
+            grade = book.grades[uid]
+            texts = "; ".join(doubt.text for doubt in grade.confirmable_doubts)
+            name = book.people.display_name(grade.person)
+            lines.append(f"confirm: the doubt about {name} has changed: {texts}")
+            changed_uids.append(uid)
+    if changed_uids:
+        shown_grades.record_offers(book, changed_uids)
+        lines.append("nothing is confirmed; to confirm anyway, repeat the command")
+        raise Fatal("\n".join(lines))
+
+
+def is_among(doubt: Doubt, identifiers: set[str]) -> bool:
+    """Returns whether the doubt has one of these identifiers."""
+    return not identifiers.isdisjoint(shown_grades.identifiers_of([doubt]))
 
 
 def add_to_journal(book: Book, doubts: list[Doubt]) -> None:

@@ -29,6 +29,7 @@ from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.ledger import disputes, late_file, old_overrides, point_files
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists.roster_file import WHO_FILE
+from grading.gradebook.reports import shown_grades
 from grading.gradebook.scoring import doubts, points
 from grading.gradebook.scoring.grades import Doubt, Grade
 from grading.support import terminal
@@ -302,3 +303,4 @@ def print_remedies(book: Book, format_name: str, column: str) -> None:
         )
     for line in text:
         print(clean(line), file=sys.stderr)
+    shown_grades.record_offers(book, book.grades)

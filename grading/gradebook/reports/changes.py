@@ -260,7 +260,7 @@ def next_state(
 
     The exports of the format `exporting` are being rewritten, so they are up to date.
     """
-    state = ShownState(grades, remarks=old.remarks)
+    state = ShownState(grades, remarks=old.remarks, offered=old.offered)
     for name in exports_in(directory):
         if exporting and name.startswith(exporting):
             state.withheld[name] = uids_in_doubt(grades)

@@ -16,13 +16,14 @@ renamed. Grades are keyed by uid, which identifies a student throughout the term
 import dataclasses
 import json
 import os
+from collections.abc import Collection
 from pathlib import Path
 
 from grading.formats import datetimes
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.records import grading_dir, legacy_grades
+from grading.gradebook.records import events, grading_dir, legacy_grades
 from grading.gradebook.reports.class_remarks import StandingFact
-from grading.gradebook.scoring.grades import Grade, RatedAttempt
+from grading.gradebook.scoring.grades import Doubt, Grade, RatedAttempt
 from grading.gradebook.scoring.points import Score, format_number, total_of
 from grading.support.errors import Fatal
 from grading.support.storage import write_changed
@@ -41,6 +42,8 @@ class ShownGrade:
     most: str = ""  # the maximum points
     # The grade's inputs, as text; empty for grades from earlier releases.
     facts: dict[str, str] = dataclasses.field(default_factory=dict)
+    # The identifiers_of() the doubts that `confirm` would have settled.
+    confirmable: list[str] = dataclasses.field(default_factory=list, compare=False)
 
     @property
     def doubt(self) -> str:
@@ -65,6 +68,8 @@ class ShownState:
     withheld: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # By topic: the remarks that were printed and still hold; see take_new_facts().
     remarks: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    # By uid: the identifiers_of() the doubts for which a `confirm` command was printed.
+    offered: dict[str, list[str]] = dataclasses.field(default_factory=dict)
 
 
 def load(directory: str) -> ShownState:
@@ -77,6 +82,7 @@ def load(directory: str) -> ShownState:
             stored["stale"],
             stored.get("withheld", {}),
             dict(stored.get("remarks", {})),
+            dict(stored.get("offered", {})),
         )
     except FileNotFoundError:
         return ShownState()
@@ -106,6 +112,55 @@ def take_new_facts(directory: str, topic: str, facts: list[StandingFact]) -> lis
         state.remarks[topic] = [key for fact in facts for key in fact.keys()]
         save(directory, state)
     return [line for fact in facts for line in fact.lines(printed)]
+
+
+# --- the doubts that the instructor was asked about ---------------------------
+def identifiers_of(doubts: list[Doubt]) -> list[str]:
+    """Returns each doubt's message, and a checksum of its cause. Either is enough to
+    recognize the doubt: a moved row changes only the message, and a remedy such as
+    adopting a locked grade changes only the cause."""
+    identifiers = []
+    for doubt in doubts:
+        cause = json.dumps([doubt.new_bases, sorted(doubt.evidence)], sort_keys=True)
+        identifiers += [doubt.text, events.checksum(cause.encode())]
+    return identifiers
+
+
+def record_offers(book: Book, uids: Collection[str]) -> None:
+    """Records that `confirm` was offered for these students' present doubts. An earlier
+    offer for a student who has no such doubt stays, since it can still be pasted."""
+    with grading_dir.lock_for_writing(book.directory):
+        state = load(book.directory)
+        state.offered = with_todays_uids(book, state.offered)
+        for uid in uids:
+            if doubts := book.grades[uid].confirmable_doubts:
+                state.offered[stored_uid(book, uid)] = identifiers_of(doubts)
+        save(book.directory, state)
+
+
+def asked_doubts(book: Book) -> dict[str, list[str]]:
+    """Returns, by stored_uid(), the identifiers of the doubts that a `confirm` answers.
+
+    A printed command may be pasted long after its doubt has given way to another. So it
+    takes precedence over a doubt that was only announced.
+    """
+    state = load(book.directory)
+    announced = {
+        uid: grade.confirmable
+        for uid, grade in state.grades.items()
+        if grade.confirmable
+    }
+    return with_todays_uids(book, announced) | with_todays_uids(book, state.offered)
+
+
+def with_todays_uids(book: Book, by_uid: dict[str, list[str]]) -> dict[str, list[str]]:
+    """Replaces the uid of each person who has turned out to be another, such as a
+    student with a new address."""
+    renamed = {}
+    for uid, value in by_uid.items():
+        person = None if uid in book.grades else book.people.find_exact(uid)
+        renamed[person.uid if person else uid] = value
+    return renamed
 
 
 # --- a grade as text ---------------------------------------------------------
@@ -181,14 +236,16 @@ def inputs_of(book: Book, grade: Grade) -> dict[str, str]:
 def format_grade(book: Book, grade: Grade) -> ShownGrade:
     """Returns a grade as text, with its inputs."""
     name = book.people.display_name(grade.person)
-    facts = inputs_of(book, grade)
-    score = grade.score
+    score, maximum = grade.score, ""
     if grade.excused:
-        return ShownGrade(name, "excused", facts=facts)
-    if score is None:
-        return ShownGrade(name, format_number(grade.points, "unknown"), facts=facts)
-    points = format_points(score.parts, score.manual_items, grade.points)
-    return ShownGrade(name, points, format_number(score.maximum), facts)
+        points = "excused"
+    elif score is None:
+        points = format_number(grade.points, "unknown")
+    else:
+        points = format_points(score.parts, score.manual_items, grade.points)
+        maximum = format_number(score.maximum)
+    confirmable = identifiers_of(grade.confirmable_doubts)
+    return ShownGrade(name, points, maximum, inputs_of(book, grade), confirmable)
 
 
 def stored_uid(book: Book, uid: str) -> str:

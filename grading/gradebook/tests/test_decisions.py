@@ -145,6 +145,41 @@ def test_a_total_is_in_doubt_if_the_test_points_beneath_it_change(course, cause)
     assert course.points()[2] == "14"
 
 
+@pytest.mark.parametrize("cause", ["edit", "announced edit"])
+def test_a_printed_confirm_does_not_settle_a_later_doubt(course, cause):
+    course.grade()
+    rows = [NEW, "cy,set,14,,regraded"]
+    course.override(*rows, "*,set,5,two,our fault")
+    course.run("export", "1-a", "junit")
+    assert "confirm 1-a 'Cy Cole'" in course.output
+    course.override(*rows, "*,set,20,two,our fault")
+    if cause == "announced edit":
+        course.run("report", "1-a")
+    refusal = course.run("confirm", "1-a", "Cy Cole", refused=True)
+    assert "the test points were 10 and are 30" in refusal
+    assert course.points()[2] == "?"
+    course.run("confirm", "1-a", "Cy Cole")
+    assert course.points()[2] == "14"
+
+
+def test_confirm_does_not_settle_a_doubt_that_replaced_the_one_shown(course):
+    course.grade()
+    rows = [NEW, "cy,set,14,,regraded"]
+    course.override(*rows, "*,set,5,two,our fault")
+    assert course.points()[2] == "?"
+    course.override(*rows, "*,set,20,two,our fault")
+    assert "nothing is confirmed" in course.run("confirm", "1-a", "cy", refused=True)
+
+
+def test_confirm_settles_a_doubt_whose_entry_has_only_moved(course):
+    course.grade()
+    course.override(NEW, "cy,set,14,,regraded", "*,set,5,two,our fault")
+    course.run("export", "1-a", "junit")
+    course.override(NEW, "*,set,5,two,our fault", "cy,set,14,,regraded")
+    course.run("confirm", "1-a", "cy")
+    assert course.points()[2] == "14"
+
+
 def test_a_members_own_test_points_leave_the_teams_total_alone(course):
     course.grade()
     course.override(NEW, "red,set,33,,regraded", "bob,set,5,one,r")

@@ -9,7 +9,14 @@ import re
 import shlex
 from collections.abc import Callable
 
-from grading.gradebook.tests.truth.desk import IGNORED, KEPT, NO_ROW, Export, Failure
+from grading.gradebook.tests.truth.desk import (
+    IGNORED,
+    KEPT,
+    NO_ROW,
+    Export,
+    Failure,
+    Refusal,
+)
 from grading.gradebook.tests.truth.instructor import Instructor, Line
 from grading.gradebook.tests.truth.systems import Column, name_of
 from grading.gradebook.tests.truth.true_grade import TOTALS
@@ -85,7 +92,7 @@ class Round:
     """Deals once with each doubt about one column.
 
     `confirm` vouches for the facts that the export has shown. So it runs before
-    any other command, and never for a team whose lines have just changed.
+    the other remedies, and never for a team whose lines have just changed.
     """
 
     def __init__(self, instructor: Instructor, column: Column, export: Export | None):
@@ -139,13 +146,29 @@ class Round:
         words = ["confirm", self.deadline.name, *students, *self.newcomers]
         if len(people) == 1 and not self.newcomers:
             words = self.printed_command(people[0]) or words
-        self.desk.run(*words)
+        if not self.run_confirm(words):
+            return
         confirmed = {
             member for each in people for member in self.deadline.team_of(each)
         }
         self.write_off({u for u in self.to_write_off if u.author in confirmed})
         traces = self.desk.traces
         traces.submitted |= {u for u in self.to_accept if u.author in confirmed}
+
+    def run_confirm(self, words: list[str]) -> bool:
+        """Returns False if a command since the export has changed one of the doubts.
+        The instructor then waits for the next export."""
+        is_fresh = (
+            self.export is not None and self.export.text in f"\n{self.desk.output}"
+        )
+        try:
+            self.desk.run(*words)
+        except Refusal as refusal:
+            if is_fresh or "nothing is confirmed" not in str(refusal):
+                raise
+            self.count("confirm is refused")
+            return False
+        return True
 
     def write_off(self, uploads: set[Upload]) -> None:
         """The instructor also corrects a total from which she has deducted the days
