@@ -3,7 +3,7 @@
 Each command compares today's grades with those in shown.json (shown_grades.py). It
 prints a line for each difference, and appends it to DIR/changes.log:
 
-    points changed: Ann Ames 30 to 36 (tests: 36, was 30)
+    points changed: Ann Ames 30 to 36 (test points changed from 30 to 36)
 
 It also announces each doubt that arises or ends, and which exported files are now out
 of date. A doubt is a reason to withhold a grade. Grades are keyed by uid, which
@@ -13,6 +13,7 @@ and its `facts` are the inputs, such as {"tests": "36", "lateness": "on time"}.
 The log is written first and shown.json last. An interrupted command may announce a
 change twice, but cannot lose it.
 """
+import collections
 import dataclasses
 import os
 import typing
@@ -25,12 +26,15 @@ from grading.gradebook.records import grading_dir
 from grading.gradebook.reports.shown_grades import (
     DOUBT_KEY,
     NO_GRADE,
+    OVERRIDES_KEY,
     ShownGrade,
     ShownState,
     format_grades,
     load,
+    overrides_in,
     save,
 )
+from grading.gradebook.scoring.overrides import EXCUSED
 from grading.gradebook.scoring.points import MANUAL_MISSING
 from grading.support import disk_space, record, terminal
 from grading.support.text import clean
@@ -41,18 +45,54 @@ LISTED_MAX = 2  # if more changes have one cause, a terminal shows only their nu
 NOT_ENTERED = MANUAL_MISSING.format("")
 # The cause of a change if an earlier release stored the grade without its inputs.
 UNKNOWN_CAUSE = "rule corrections in this release, or edits since the last report"
+# What messages call an input, if its key in ShownGrade.facts is too terse.
+FACT_NAMES = {
+    "tests": "test points",
+    "due": "due date",
+    "free days before": "available late days",
+}
 
 
 # --- comparing ---------------------------------------------------------------
 
 
+def describe_override(test: str, points: str) -> str:
+    """Describes an override with the words of overrides.csv, such as "subtract 5"."""
+    if points == EXCUSED:
+        return "excuse"
+    if points == "+0":
+        return "comment"
+    if points.startswith("+"):
+        return f"add {points[1:]}"
+    if points.startswith("-"):
+        return f"subtract {points[1:]}"
+    if test:
+        return f'set "{test}" to {points}'
+    return f"set the total to {points}"
+
+
+def change_of_overrides(old: str, new: str) -> str:
+    """Describes which overrides are new, and which were removed."""
+    before = collections.Counter(overrides_in(old))
+    after = collections.Counter(overrides_in(new))
+    phrases = []
+    for test, points in (after - before).elements():
+        phrases.append(f"new override: {describe_override(test, points)}")
+    for test, points in (before - after).elements():
+        phrases.append(f"removed override: {describe_override(test, points)}")
+    return "; ".join(phrases) if phrases else "the overrides are in another order"
+
+
 def describe_change(fact: str, old: str, new: str) -> str:
-    """Describes the change of one input, such as "tests: 36, was 30"."""
+    """Describes the change of one input, such as "team changed from Bob to Cy"."""
     if fact == DOUBT_KEY:
         return new or "no longer in doubt"
+    if fact == OVERRIDES_KEY:
+        return change_of_overrides(old, new)
+    name = FACT_NAMES.get(fact, fact)
     if not old:
-        return f"{fact}: {new}"
-    return f"{fact}: {new or 'none'}, was {old}"
+        return f"{name}: {new}"
+    return f"{name} changed from {old} to {new or 'none'}"
 
 
 def describe_causes(old: ShownGrade, new: ShownGrade) -> list[str]:
@@ -60,7 +100,11 @@ def describe_causes(old: ShownGrade, new: ShownGrade) -> list[str]:
     if not new.facts:
         return ["not on the roster, and no work counts"]
     if not old.facts:
-        facts = [f"{fact}: {value}" for fact, value in new.facts.items() if value]
+        facts = [
+            f"{FACT_NAMES.get(fact, fact)}: {value}"
+            for fact, value in new.facts.items()
+            if value
+        ]
         return [UNKNOWN_CAUSE, *facts]
     changed = [
         describe_change(fact, old.facts[fact], value)
@@ -76,7 +120,7 @@ class PointsChange(typing.NamedTuple):
     """The description of a change of one student's points."""
 
     points: str  # such as "Ann Ames 30 to 36"
-    causes: str  # such as "tests: 36, was 30"
+    causes: str  # such as "new override: add 6"
 
     def __str__(self) -> str:
         return f"{self.points} ({self.causes})"

@@ -16,6 +16,7 @@ renamed. Grades are keyed by uid, which identifies a student throughout the term
 import dataclasses
 import json
 import os
+import re
 from collections.abc import Collection
 from pathlib import Path
 
@@ -31,6 +32,9 @@ from grading.support.storage import write_changed
 FILE = "shown.json"
 NO_GRADE = "no grade"  # the points of a student who no longer has a grade
 DOUBT_KEY = "open"  # the key in ShownGrade.facts for why the grade is withheld
+OVERRIDES_KEY = "overrides"  # its text is like "put, then get 6, -10%, 45 of 100"
+# Matches the test, if any, and the points of each override in that text.
+OVERRIDE = re.compile(r"(?:(.*?) )??(excused|[+-]?[\d.]+(?:%| of [\d.]+)?)(?:, |$)")
 
 
 @dataclasses.dataclass
@@ -228,9 +232,15 @@ def inputs_of(book: Book, grade: Grade) -> dict[str, str]:
         "lateness": format_lateness(rated) if rated else "",
         "free days before": free_days_before,
         "manual points": ", ".join(manual_points),
-        "overrides": ", ".join(overrides),
+        OVERRIDES_KEY: ", ".join(overrides),
         DOUBT_KEY: grade.doubt,
     }
+
+
+def overrides_in(text: str) -> list[tuple[str, str]]:
+    """Returns the test and the points of each override in a grade's inputs. The test is
+    "" for the total."""
+    return OVERRIDE.findall(text)
 
 
 def format_grade(book: Book, grade: Grade) -> ShownGrade:

@@ -74,3 +74,19 @@ def test_an_earlier_releases_grades_list_their_new_doubts(announce, place, facts
     assert announce(ann=DOUBT) == (
         f"now in doubt ({DOUBT}): ann\n{EXPORT_AGAIN}junit\n"
     )
+
+
+@pytest.mark.parametrize(
+    "old, new, description",
+    [
+        ("-5", "-5, -1", "new override: subtract 1"),
+        ("-5", "-5, -5", "new override: subtract 5"),
+        ("", "45 of 100", "new override: set the total to 45 of 100"),
+        ("+2, -10%", "-10%", "removed override: add 2"),
+        ("", "put, then get 6", 'new override: set "put, then get" to 6'),
+        ("4", "excused", "new override: excuse; removed override: set the total to 4"),
+        ("4, -1", "-1, 4", "the overrides are in another order"),
+    ],
+)
+def test_a_change_names_only_the_overrides_that_differ(old, new, description):
+    assert changes.describe_change("overrides", old, new) == description
