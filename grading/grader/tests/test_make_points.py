@@ -276,6 +276,23 @@ def test_free_failures_are_reported(standin, graded, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    "finding, advice",
+    [
+        ("killed", ["run `make points` again"]),
+        ("unfinished", ["a simulation gave no result"]),
+        ("waited", []),
+    ],
+)
+def test_points_that_are_not_final_come_with_advice(finding, advice, standin, tmp_path):
+    files = course.answer({"sim:search-first:1": [finding]})
+    words = ["-f", "evasion", "--points", memory_check.OUT, *PROGRAMS, SANITIZED]
+    printed = run_tests(standin, tmp_path, files, *words)
+    assert re.findall(r"(?m)^next +(.*?)(?::| on an idle)", printed) == advice
+    assert ("not final" in printed) == bool(advice)
+
+
+@pytest.mark.slow
 def test_make_test_counts_failures_in_the_simulation(standin, tmp_path):
     failing = {"sim:safety-safe:1": ["waited"], "sim:seeds-generated:1": ["waited"]}
     printed = run_tests(standin, tmp_path, course.answer(failing), "-a", *PROGRAMS)

@@ -138,6 +138,34 @@ static void print_left_out(const struct run *run, const char *part)
     }
 }
 
+// Says what to do about points that are not final.
+static void print_advice(const struct run *run)
+{
+    bool is_own = false, is_machines = false;
+    for (size_t i = 0; i < run->test_count; i++) {
+        if (!is_first_of_part(run, i))
+            continue;
+        struct points p = points_of_part(run, run->tests[i]->about.part);
+        if (p.of == 0 || p.withheld_by == NULL)
+            continue;
+        if (finding_whose(p.withheld_by->priced) == WHOSE_STUDENT)
+            is_own = true;
+        else
+            is_machines = true;
+    }
+    if (is_own)
+        printf("next    a simulation gave no result: run the command below "
+               "\"open\" on an idle\n"
+               "        machine; if that fails too, fix your code, or your "
+               "grade will wait\n"
+               "        for your instructor's decision\n");
+    if (is_machines)
+        printf("next    run `make points` again on an idle machine with free "
+               "memory and disk\n"
+               "        space; if the points are still not final, show this "
+               "to the course staff\n");
+}
+
 int receipt_print(const struct run *run)
 {
     bool is_full = true;
@@ -166,5 +194,6 @@ int receipt_print(const struct run *run)
         printf(
             "not checked: memory errors, since AddressSanitizer cannot start "
             "here (is `ulimit -v` set?)\n");
+    print_advice(run);
     return is_full ? 0 : 1;
 }
