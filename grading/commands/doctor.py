@@ -5,8 +5,8 @@ network". For each guard, a small program, the *probe*, attempts the forbidden a
 and prints a number that says how far it got. A probe that prints no number shows
 nothing about its guard.
 
-Then the lab's reference solution runs the memory check and the fault searches, as it
-does before grading (reference_check.py). The output has a row for each guard and check:
+Then the lab's reference solution runs the memory check and the fault searches
+(reference_check.py). The output has a row for each guard and check:
 
     no network                         yes
     memory is limited                  NO

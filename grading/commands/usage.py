@@ -223,8 +223,8 @@ GRADE = Command(
     test. docs/learn/points.md has the exact rules.
 
     The defaults of --memory and --search are $GRADE_MEMORY and $GRADE_SEARCH, or
-    all. Identical submissions are checked only once. When a submission fails the
-    memory check or a search, the grader runs the same check on the reference
+    all. Identical submissions are checked only once. When a submission fails a test,
+    the memory check or a search, the grader makes the same run with the reference
     solution. If the reference solution fails too, the grade is withheld.
 
     Finished test runs are kept in DIR/runs. After Ctrl-C or a crash, run the same

@@ -1,12 +1,14 @@
 """Runs the checks of a class's submissions, and their simulated twins.
 
-A finding counts only where the reference passes the check (reference_check.py).
+A finding counts only if the reference then passes the same run (controls.py).
 tally.py says which runs a submission needs, and prices them.
 """
 import threading
-from collections.abc import Container, Mapping
+import time
+from collections.abc import Callable, Container, Hashable, Mapping
 
 from grading.grader.judging import (
+    controls,
     memory_check,
     reference_check,
     runs,
@@ -43,11 +45,15 @@ class Checker:
     ) -> None:
         self.runs, self.place = kept, place
         self.selected, self.adjusted = selected, adjusted
-        # By check and lab version: how the reference fails; None: it passes.
+        # By check and lab version, after the check's own tree has failed to build:
+        # how the reference fails; None: it passes.
         self._reference: dict[tuple[str, str], Record | None] = {}
         self._trying = threading.Lock()
         self._trees: dict[tuple[Work, str], Tree] = {}
+        # By check and lab version. They last until `place` is removed.
+        self._reference_trees: dict[tuple[str, str], Tree] = {}
         self._planting = threading.Lock()
+        self._printed: set[str] = set()
 
     def is_selected(self, name: str, hash_: str) -> bool:
         return hash_ in self.selected.get(name, ())
@@ -72,14 +78,22 @@ class Checker:
         which = check.name, check.course.lab.version
         with self._trying:
             if which not in self._reference:
-                self._reference[which] = reference_check.run_once(
+                self._reference[which] = reference_check.run(
                     check,
                     self.runs.box,
                     self.place,
                     self.runs.factor,
                     sim_checks.seed_of(check, self.runs.key),
                 )
-            return self._reference[which]
+            failure = self._reference[which]
+        if failure is not None:
+            self.print_once(failure["message"])
+        return failure
+
+    def print_once(self, message: str) -> None:
+        if message not in self._printed:
+            self._printed.add(message)
+            print(message, flush=True)
 
     def tree_of(self, work: Work, check: Check) -> Tree:
         with self._planting:
@@ -89,11 +103,31 @@ class Checker:
                 )
             return self._trees[work, check.name]
 
-    def trusted(self, check: Check, row: Record) -> Record:
-        """Returns the record, unless the reference fails the check too."""
-        if row["finding"] == findings.PASSED:
+    def reference_tree(self, check: Check) -> Tree:
+        lab = check.course.lab
+        with self._planting:
+            if (check.name, lab.version) not in self._reference_trees:
+                self._reference_trees[check.name, lab.version] = Tree(
+                    check, self.runs.box, self.place, lab.solution, self.runs.factor
+                )
+            return self._reference_trees[check.name, lab.version]
+
+    def controlled(
+        self, check: Check, row: Record, which: Hashable, run: Callable[[Tree], Record]
+    ) -> Record:
+        """Returns a new record, unless it is a failure and the reference fails too.
+        run: makes the same run in another tree; which: identifies it in the check."""
+        if not controls.is_suspect_in_check(row):
             return row
-        return self.try_reference(check) or row
+        lab, tree = check.course.lab, self.reference_tree(check)
+        control = self.runs.controls.after(
+            time.monotonic(), (check.name, lab.version, which), lambda: run(tree)
+        )
+        if control["finding"] == findings.PASSED:
+            return row
+        failure = reference_check.cannot_judge(check, control)
+        self.print_once(failure["message"])
+        return failure
 
     # --- twins ---
 
@@ -114,8 +148,11 @@ class Checker:
             listed = next(t for t in check.published() if t.title == test.title)
             return self.record_of(work, check, search_check.seeds_of(listed))
         tree, loop_scale = self.tree_of(work, check), work.loop_scale(test.part)
-        return self.known_failure(check) or self.trusted(
-            check, check.run_twin(tree, test, seed, loop_scale)
+        return self.known_failure(check) or self.controlled(
+            check,
+            check.run_twin(tree, test, seed, loop_scale),
+            (test.title, seed),
+            lambda reference: check.run_twin(reference, test, seed, 1),
         )
 
     # --- checks ---
@@ -129,8 +166,11 @@ class Checker:
         tree = self.tree_of(work, check)
         tree.loop_scale = work.loop_scale(probe.test.part)
         seed = sim_checks.seed_of(check, self.runs.key)
-        row = self.known_failure(check) or self.trusted(
-            check, check.judge(tree, probe, seed)
+        row = self.known_failure(check) or self.controlled(
+            check,
+            check.judge(tree, probe, seed),
+            (probe.test.title, probe.step),
+            lambda reference: check.judge(reference, probe, seed),
         )
         key = 1, check.name
         row = row | self.runs.about(work.course, work.name, work.hash, probe.test, key)

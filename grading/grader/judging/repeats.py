@@ -2,14 +2,15 @@
 
 The first repetition runs alone, since its finding may stop the others. A finding
 that is to be repeated counts if the simulated twin confirms it. Otherwise the
-reference must pass with the same seed, and the further runs must fail: all of them,
-or in releases up to 8.0, most.
-grading/harness/runner/repeats.c has the same steps, without the reference.
+further runs must fail: all of them, or in releases up to 8.0, most.
+grading/harness/runner/repeats.c has the same steps. Only the grader has the last one:
+the reference must pass with the failure's seed (controls.py).
 """
 import dataclasses
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from grading.grader.judging import controls
 from grading.support import findings
 from grading.support.findings import Price, Step, Table, Whose
 
@@ -43,9 +44,16 @@ def time_factor(table: Table, attempt: str, usual: float) -> float:
     with the ticks."""
     if table.is_earlier or attempt == GRADED:
         return usual
-    if attempt in (*CONTROLS, again(table)[0]):
+    if attempt == again(table)[0]:
         return usual * table.numbers["SLOWER"]
     return 1
+
+
+def control_factor(table: Table, price: Price, usual: float) -> float:
+    """Returns the factor for the controls of a failure with this price: the most
+    generous one with which the submission has failed."""
+    attempt = again(table)[0] if Price.REPEAT in price else GRADED
+    return time_factor(table, attempt, usual)
 
 
 def rank_of(price: Price) -> int:
@@ -85,6 +93,7 @@ class Decision:
         self.table, self.step, self.rows, self.has_twin = table, step, rows, has_twin
         self.verdict = Verdict()
         self.needed: list[Run] = []
+        self.has_twin_failed = False
 
     def decide(self, repetitions: int) -> None:
         graded = [Run(number, GRADED) for number in range(1, repetitions + 1)]
@@ -95,6 +104,22 @@ class Decision:
             rows = [self.rows[run] for run in graded if run in self.rows]
             excused = (row for row in rows if row["finding"] != findings.PASSED)
             self.verdict.run = next(excused, rows[-1])
+
+    def control(self) -> None:
+        """Follows decide() if the test has failures that are not stored yet. A twin
+        that has confirmed a failure has had its own control."""
+        failure = self.verdict.run
+        is_lost = Price.TEST in self.verdict.price and not self.verdict.is_withheld
+        if self.needed or failure is None or not is_lost:
+            return
+        if self.has_twin_failed or not controls.is_suspect_in_test(failure):
+            return
+        run = next(run for run, row in self.rows.items() if row is failure)
+        for attempt in CONTROLS:
+            if self.find(run.repetition, attempt) in ("", findings.PASSED):
+                return
+        price = self.table.price(findings.REFERENCE_FAILS, self.step)
+        self.verdict = Verdict(price, findings.REFERENCE_FAILS, failure)
 
     @property
     def goes_on(self) -> bool:
@@ -132,8 +157,9 @@ class Decision:
         if Price.REPEAT not in price or not adds:
             return
         if self.is_confirmed_by_twin(repetition, failure):
+            self.has_twin_failed = True
             self.charge(failure)
-        elif not self.needed and self.reference_passes(repetition, failure):
+        elif not self.needed:
             self.repeat(repetition, failure)
 
     def find(self, repetition: int, attempt: str) -> str:
@@ -152,15 +178,6 @@ class Decision:
 
     def is_for_twins(self, finding: str) -> bool:
         return Price.TEST in self.table.price(finding, Step.TWIN)
-
-    def reference_passes(self, repetition: int, failure: Record) -> bool:
-        for attempt in CONTROLS:
-            finding = self.find(repetition, attempt)
-            if finding in ("", findings.PASSED):
-                return finding == findings.PASSED
-        price = self.table.price(findings.REFERENCE_FAILS, self.step)
-        self.verdict.charge(price, findings.REFERENCE_FAILS, failure)
-        return False
 
     def repeat(self, repetition: int, failure: Record) -> None:
         """Asks for no more runs than could decide."""

@@ -1,12 +1,13 @@
-"""Tests that a check costs points only if the reference passes it, and that a grade
+"""Tests that a failure costs points only if the reference then passes, and that a grade
 without a check that it needs is not final."""
 import os
 import shutil
+from pathlib import Path
 from unittest import mock
 
 import pytest
 
-from grading.grader.judging import reference_check, trees
+from grading.grader.judging import trees
 from grading.grader.tests.archive_builders import write
 from grading.grader.tests.builders import book_of, override, read
 from grading.grader.tests.standin import course
@@ -18,6 +19,7 @@ TESTS = [
     course.Test("nodes", "live", "a", "progress", weight=2),
     course.Test("search", "world", "a", weight=0),
 ]
+TEST_SH = "grading/test.sh"
 BUGS = {
     "search": {"sim:world:1": ["failed_check"]},
     "memory": {"memory:safe:1": ["memory_error"]},
@@ -38,6 +40,21 @@ class Class:
         with open(f"{self.top}/{course.ANSWER}", "ab") as reference:
             reference.write(course.answer(endings)[course.ANSWER])
 
+    def log_runs(self):
+        """Returns a file that gets the directory of each run."""
+        log, script = Path(self.top).with_name("log"), Path(self.top, TEST_SH)
+        logging = f"pwd >>{log}; words=passed"
+        script.write_text(script.read_text().replace("words=passed", logging))
+        return log
+
+    def add_fault(self):
+        """Returns an empty file. Its lines say how runs end, whoever's they are."""
+        fault, script = Path(self.top).with_name("fault"), Path(self.top, TEST_SH)
+        fault.touch()
+        answer = f"<<END\n$(cat {course.ANSWER} {fault})\nEND"
+        script.write_text(script.read_text().replace(f"<{course.ANSWER}", answer))
+        return fault
+
     def grade(self, *words):
         """Returns the exit status, and Ann's and Bob's points."""
         words = "--out", self.out, "--no-sandbox", *words
@@ -54,7 +71,6 @@ class Class:
 def test_a_finding_counts_if_the_reference_passes(place, check):
     graded = Class(place, BUGS[check])
     assert graded.grade() == (0, "12", "11")
-    assert graded.said.count("on the reference") == 1
     assert 'that costs the test "nodes: safe"' in book_of(graded.out)["bob"]["note"]
     assert "Reread section" not in read(graded.out, "pages/bob.html")
     replayed = course.grade(
@@ -66,7 +82,39 @@ def test_a_finding_counts_if_the_reference_passes(place, check):
 @pytest.mark.slow
 def test_correct_work_needs_no_run_of_the_reference(place):
     graded = Class(place, {})
-    assert graded.grade() == (0, "12", "12") and "on the reference" not in graded.said
+    log = graded.log_runs()
+    assert graded.grade() == (0, "12", "12")
+    assert len(set(log.read_text().split())) == 3, "the tests' tree, and each check's"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "key, finding, points",
+    [
+        ("real:live:1", "waited", "10"),
+        ("real:live:1", "endless_loop", "10"),
+        ("real:unit:1", "too_much_memory", "3"),
+        ("sim:world:1", "endless_loop", "9"),
+        ("seeds:live:1", "waited", "10"),
+        ("memory:safe:1", "memory_error", "11"),
+    ],
+)
+def test_a_machine_that_breaks_later_blames_no_one(place, key, finding, points):
+    """The reference has passed this run once, after Bob's own failure."""
+    graded = Class(place, {key: [finding]})
+    log, fault = graded.log_runs(), graded.add_fault()
+    assert graded.grade() == (0, "12", points)
+
+    workbench.lay(course.answer({}, "int correct;"), f"{graded.work}/cy")
+    fault.write_text(f"// {key} {finding}\n")
+    assert graded.grade() == (1, "12", points, "")
+
+    fault.write_text("")
+    assert graded.grade() == (0, "12", points, "12")
+
+    log.unlink()
+    assert graded.grade() == (0, "12", points, "12")
+    assert not log.exists(), "a finished class needs no run"
 
 
 @pytest.mark.slow
@@ -146,7 +194,3 @@ def test_an_earlier_release_builds_with_a_stricter_compiler(place):
         why = trees.make(["all"], f"{place}/log", 1, place)
     assert not why, "an earlier release builds with today's compilers"
     assert tree() == tree() != other, "each compiler has its own trees"
-
-
-def test_a_machine_is_recognized():
-    assert reference_check.machine() == reference_check.machine()

@@ -29,6 +29,7 @@ def decide(story, table=TABLE):
     def decision():
         decision = repeats.Decision(table, Step.OTHER_TEST, rows, "twin" in attempts)
         decision.decide(attempts.count("graded"))
+        decision.control()
         return decision
 
     for number, (attempt, finding) in enumerate(steps):
@@ -39,7 +40,8 @@ def decide(story, table=TABLE):
     return decision().verdict
 
 
-SUSPECT = "graded:waited control:passed"
+SUSPECT = "graded:waited"
+LOST = f"{SUSPECT} again-1:waited again-2:crashed again-3:waited"
 
 
 @pytest.mark.parametrize(
@@ -47,20 +49,20 @@ SUSPECT = "graded:waited control:passed"
     [
         ("graded:passed graded:passed graded:passed", "passed", 2),
         ("graded:passed graded:wrong_answer", "wrong_answer", 1),
-        ("graded:memory_error graded:waited", "memory_error", 0),
-        ("graded:memory_error graded:memory_error", "memory_error", 0),
+        ("graded:memory_error graded:waited control:passed", "memory_error", 0),
+        ("graded:memory_error graded:memory_error control:passed", "memory_error", 0),
         ("graded:memory_error graded:killed", "killed", 1),
         ("graded:killed graded:wrong_answer", "wrong_answer", 1),
         ("graded:waited twin:crashed", "waited", 0),
-        ("graded:waited twin:killed control:passed again-1:passed", "passed", 0),
-        ("graded:waited twin:passed control:passed again-1:passed", "passed", 0),
-        ("graded:waited control:waited control-2:passed again-1:passed", "passed", 0),
-        ("graded:waited control:waited control-2:waited", "reference_fails", 0),
+        ("graded:waited twin:killed again-1:passed", "passed", 0),
+        ("graded:waited twin:passed again-1:passed", "passed", 0),
+        (f"{LOST} control:waited control-2:passed", "waited", 0),
+        (f"{LOST} control:waited control-2:waited", "reference_fails", 0),
         (f"{SUSPECT} again-1:passed graded:passed", "passed", 0),
         (f"{SUSPECT} again-1:waited again-2:waited again-3:passed", "passed", 0),
-        (f"{SUSPECT} again-1:waited again-2:crashed again-3:waited", "waited", 0),
-        (f"{SUSPECT} again-1:wrong_answer", "wrong_answer", 2),
-        (f"{SUSPECT} again-1:killed", "killed", 2),
+        (f"{LOST} control:passed", "waited", 0),
+        (f"{SUSPECT} again-1:wrong_answer", "wrong_answer", 1),
+        (f"{SUSPECT} again-1:killed", "killed", 1),
     ],
 )
 def test_only_the_runs_that_can_decide_a_test_are_made(story, finding, shown):
@@ -72,9 +74,9 @@ def test_only_the_runs_that_can_decide_a_test_are_made(story, finding, shown):
 @pytest.mark.parametrize(
     "repeated, finding",
     [
-        ("again-1:waited again-2:waited", "waited"),
+        ("again-1:waited again-2:waited control:passed", "waited"),
         ("again-1:passed again-2:passed", "passed"),
-        ("again-1:passed again-2:waited again-3:waited", "waited"),
+        ("again-1:passed again-2:waited again-3:waited control:passed", "waited"),
         ("again-1:waited again-2:passed again-3:passed", "passed"),
         ("again-1:waited again-2:killed", "killed"),
         ("again-1:passed again-2:killed", "killed"),
@@ -91,14 +93,14 @@ def test_runs_are_asked_for_together_only_if_all_are_needed():
         decision.decide(1)
         return [run.attempt for run in decision.needed]
 
-    suspect = dict(graded="waited", control="passed")
+    suspect = dict(graded="waited")
     assert needed(TABLE, True, graded="waited") == ["twin"]
     assert needed(TABLE, False, **suspect) == ["again-1"]
     assert needed(released.table(), False, **suspect) == ["again-1", "again-2"]
 
 
 def test_each_repeat_has_another_seed_and_only_the_first_is_slower():
-    attempts = ["graded", "control", "control-2", "again-1", "again-2", "again-3"]
+    attempts = ["graded", "again-1", "again-2", "again-3"]
 
     def offsets(table):
         return [repeats.seed_offset(table, attempt) for attempt in attempts]
@@ -106,10 +108,19 @@ def test_each_repeat_has_another_seed_and_only_the_first_is_slower():
     def factors(table):
         return [repeats.time_factor(table, attempt, 2) for attempt in attempts]
 
-    assert offsets(TABLE) == [0, 0, 0, 2520, 5040, 7560]
-    assert factors(TABLE) == [2, 6, 6, 6, 1, 1]
-    assert offsets(released.table()) == [0] * 6
-    assert factors(released.table()) == [2] * 6
+    assert offsets(TABLE) == [0, 2520, 5040, 7560]
+    assert factors(TABLE) == [2, 6, 1, 1]
+    assert offsets(released.table()) == [0] * 4
+    assert factors(released.table()) == [2] * 4
+
+
+def test_a_control_has_the_seed_and_the_longest_limits_of_its_failure():
+    def factor(table, finding):
+        return repeats.control_factor(table, table.price(finding, Step.OTHER_TEST), 2)
+
+    assert {repeats.seed_offset(TABLE, name) for name in repeats.CONTROLS} == {0}
+    assert (factor(TABLE, "waited"), factor(TABLE, "endless_loop")) == (6, 2)
+    assert factor(released.table(), "waited") == 2
 
 
 # --- what a part can lose ----------------------------------------------------
