@@ -187,13 +187,11 @@ static void one_worker_does_the_job(struct cluster *c)
     begin_job(c);
     start_workers(c, "w1");
     expect_done(c);
-    cluster_expect_exit(c, "w1", 0, SOON);
 }
 
 static void two_workers_do_the_job(struct cluster *c)
 {
     begin_job(c);
-    // Both are at work before either goes on, so both are told to leave.
     cluster_hold_at(c, "w1", CRASH_OUTFILE_BEGIN, NULL, 1);
     cluster_hold_at(c, "w2", CRASH_OUTFILE_BEGIN, NULL, 1);
     start_workers(c, "w1 w2");
@@ -202,6 +200,12 @@ static void two_workers_do_the_job(struct cluster *c)
     cluster_release(c, "w1");
     cluster_release(c, "w2");
     expect_done(c);
+}
+
+// Both have had a task, so the master knows them when the job ends.
+static void workers_exit_after_the_job(struct cluster *c)
+{
+    two_workers_do_the_job(c);
     cluster_expect_exit(c, "w1", 0, SOON);
     cluster_expect_exit(c, "w2", 0, SOON);
 }
@@ -215,7 +219,6 @@ static void workers_may_start_before_the_master(struct cluster *c)
           "w1 exits before there is a job"); // it waits
     begin_job(c);
     expect_done(c);
-    cluster_expect_exit(c, "w1", 0, SOON);
 }
 
 // Task `first` of w1 and task `second` of w2 both wait until both are there.
@@ -546,8 +549,6 @@ static void a_job_that_cannot_be_done_fails(struct cluster *c)
                   wanted, why);
     cluster_release(c, "w2");
     cluster_expect_exit(c, "master", FAILED, SOON);
-    cluster_expect_exit(c, "w1", 0, SOON);
-    cluster_expect_exit(c, "w2", 0, SOON);
 }
 
 // The master answers others while the request of an idle worker waits, which
@@ -619,7 +620,6 @@ static void die_at(struct cluster *c, enum crash_kind kind, const char *file)
     cluster_expect_crash(c, "w1", SOON);
     start_workers(c, "w2");
     expect_done(c);
-    cluster_expect_exit(c, "w2", 0, SOON);
 }
 
 static void death_as_a_map_begins(struct cluster *c)
@@ -815,9 +815,11 @@ static void a_slow_worker_does_not_delay_the_job(struct cluster *c)
     uint64_t before = reports(c, "w1");
     cluster_release(c, "w1");
     expect_done(c);
+    unit_rule("3.3", "The reply to a heartbeat says whether the attempt's "
+                     "result is still wanted.");
     cluster_expect_eq(c, reports(c, "w1") - before, 0,
                       "reports of w1 for a task that is no longer wanted");
-    cluster_expect_exit(c, "w2", 0, SOON);
+    unit_rule_end();
 }
 
 static void a_living_worker_keeps_its_task(struct cluster *c)
@@ -913,7 +915,6 @@ static void the_job_outlasts_a_missing_socket(struct cluster *c)
     never(c, false, 4); // its report is refused
     cluster_show_socket(c, "master");
     expect_done(c);
-    cluster_expect_exit(c, "w1", 0, SOON);
     cluster_expect_eq(c, reports(c, NULL), maps + REDUCES,
                       "task reports of w1");
 }
@@ -965,11 +966,12 @@ static const struct cluster_test tests[] = {
 
     TEST("II", "2.1", 1, GRADED_PROGRESS, "one worker does the job",
          one_worker_does_the_job,
-         "A single worker gets all tasks, one after the other, and exits when "
-         "the job is done."),
+         "A single worker gets all tasks, one after the other."),
     TEST("II", "2.1", 2, GRADED_PROGRESS, "two workers do the job",
-         two_workers_do_the_job,
-         "Each worker gets work, and all exit when the job is done."),
+         two_workers_do_the_job, "Each worker gets work."),
+    TEST("II", "2.8", 1, GRADED_PROGRESS, "workers exit after the job",
+         workers_exit_after_the_job,
+         "The master keeps running until it has told its workers to exit."),
     TEST("II", "2.1", 1, GRADED_PROGRESS, "workers may start before the master",
          workers_may_start_before_the_master,
          "Workers may start before their master."),
