@@ -89,10 +89,15 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
 void kv_put_awkward(struct cluster *c, const char *client);
 void kv_expect_awkward(struct cluster *c, const char *client);
 
-// The largest value, under a longest key. kv_begin_largest leaves `writer`
-// retrying an Append that has filled the value: its replies are lost.
-// kv_end_largest expects the original answer, not TOO_LARGE. Then it checks
-// that a refused Append changes nothing, and that its duplicate never runs.
+// The largest value, under a longest key. A write that would exceed it must be
+// refused, and change nothing.
+void kv_put_largest(struct cluster *c, const char *client);
+void kv_expect_largest(struct cluster *c, const char *client);
+
+// The same with retries. kv_begin_largest leaves `writer` retrying an Append
+// that has filled the value: its replies are lost. kv_end_largest expects the
+// original answer, not TOO_LARGE. Then it checks that the duplicate of a
+// refused Append never runs.
 struct kv_largest {
     const char *writer, *reader; // two clients
     const char *servers;         // all that they may call, between blanks
@@ -231,6 +236,8 @@ struct swarm_work load_as_work(struct load *l); // borrows `l`
 #define kv_expect_status(...) CLUSTER_AT(kv_expect_status(__VA_ARGS__))
 #define kv_put_awkward(...) CLUSTER_AT(kv_put_awkward(__VA_ARGS__))
 #define kv_expect_awkward(...) CLUSTER_AT(kv_expect_awkward(__VA_ARGS__))
+#define kv_put_largest(...) CLUSTER_AT(kv_put_largest(__VA_ARGS__))
+#define kv_expect_largest(...) CLUSTER_AT(kv_expect_largest(__VA_ARGS__))
 #define kv_begin_largest(...) CLUSTER_AT(kv_begin_largest(__VA_ARGS__))
 #define kv_end_largest(...) CLUSTER_AT(kv_end_largest(__VA_ARGS__))
 #define kv_retry_beyond(...) CLUSTER_AT(kv_retry_beyond(__VA_ARGS__))

@@ -117,6 +117,40 @@ static unsigned char *make_bytes(void)
     return bytes;
 }
 
+// Leaves room for one byte.
+static void put_almost_full(struct cluster *c, const char *client,
+                            const unsigned char *bytes)
+{
+    struct slice key = slice_text(memset(largest, 'L', STORE_KEY_MAX));
+    run(c, client, KV__KIND__PUT,
+        (struct pair){key, slice_of(bytes, STORE_VALUE_MAX - 1)},
+        KV__STATUS__OK);
+    run(c, client, KV__KIND__PUT,
+        (struct pair){key, slice_of(bytes, STORE_VALUE_MAX + 1)},
+        KV__STATUS__TOO_LARGE);
+}
+
+void kv_put_largest(struct cluster *c, const char *client)
+{
+    unsigned char *bytes = make_bytes();
+    put_almost_full(c, client, bytes);
+    kv_begin(c, client, KV__KIND__APPEND, largest,
+             slice_of(bytes + STORE_VALUE_MAX - 1, 1), KV_SOON);
+    expect_bytes(c, client, slice_of(bytes, STORE_VALUE_MAX - 1));
+    free(bytes);
+}
+
+void kv_expect_largest(struct cluster *c, const char *client)
+{
+    unsigned char *bytes = make_bytes();
+    struct slice key = slice_text(largest);
+    run(c, client, KV__KIND__APPEND, (struct pair){key, slice_text("x")},
+        KV__STATUS__TOO_LARGE);
+    expect_pair(c, client,
+                (struct pair){key, slice_of(bytes, STORE_VALUE_MAX)});
+    free(bytes);
+}
+
 static bool is_full(struct cluster *c, const char *reader)
 {
     kv_begin_get(c, reader, largest);
@@ -126,13 +160,7 @@ static bool is_full(struct cluster *c, const char *reader)
 void kv_begin_largest(struct cluster *c, struct kv_largest *l)
 {
     unsigned char *bytes = make_bytes();
-    struct slice key = slice_text(memset(largest, 'L', STORE_KEY_MAX));
-    run(c, l->reader, KV__KIND__PUT,
-        (struct pair){key, slice_of(bytes, STORE_VALUE_MAX - 1)},
-        KV__STATUS__OK);
-    run(c, l->reader, KV__KIND__PUT,
-        (struct pair){key, slice_of(bytes, STORE_VALUE_MAX + 1)},
-        KV__STATUS__TOO_LARGE);
+    put_almost_full(c, l->reader, bytes);
     cluster_inject(c, &(struct cluster_rule){.at = l->servers,
                                              .from = l->writer,
                                              .lose_reply_percent = 100,
@@ -173,13 +201,8 @@ void kv_end_largest(struct cluster *c, const struct kv_largest *l)
     unsigned char *bytes = make_bytes();
     cluster_undo(c, l->fault);
     expect_bytes(c, l->writer, slice_of(bytes, STORE_VALUE_MAX - 1));
-    run(c, l->reader, KV__KIND__APPEND,
-        (struct pair){slice_text(largest), slice_text("x")},
-        KV__STATUS__TOO_LARGE);
-    expect_pair(
-        c, l->reader,
-        (struct pair){slice_text(largest), slice_of(bytes, STORE_VALUE_MAX)});
     free(bytes);
+    kv_expect_largest(c, l->reader);
     expect_refusal_to_be_final(c, l);
 }
 
