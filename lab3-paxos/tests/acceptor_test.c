@@ -196,7 +196,7 @@ static const struct graded_test tests[] = {
            a_promise_carries_the_last_accepted_value,
            "A promise carries the value that was accepted last, and its "
            "ballot."),
-    GRADED("1.8", 1, "a decided value never changes",
+    GRADED("1.5", 1, "a decided value never changes",
            a_decided_value_never_changes,
            "An acceptor that knows the decision answers every request with "
            "it."),

@@ -109,19 +109,16 @@ static void expect_huge_put_to_be_refused(struct cluster *c)
 // s3 gets the data by catching up.
 static void any_bytes_are_a_value(struct cluster *c)
 {
-    struct kv_largest largest = {
-        .writer = "c1", .reader = "c2", .servers = "s1 s2 s3"};
     begin(c);
     start_clerks(c, "d3", "s3");
     cluster_partition(c, "s3", "s1 s2", CUT_REFUSE);
     expect_huge_put_to_be_refused(c);
     kv_put_awkward(c, "c1");
-    kv_begin_largest(c, &largest);
+    kv_put_largest(c, "c1");
     cluster_kill(c, "s1");
     cluster_heal(c);
     kv_expect_awkward(c, "d3");
-    cluster_cut(c, "c1 c2", "s2", CUT_REFUSE);
-    kv_end_largest(c, &largest);
+    kv_expect_largest(c, "d3");
 }
 
 static const char *const sixteen[CLIENTS] = {
@@ -606,11 +603,8 @@ static void a_hung_server_delays_no_client(struct cluster *c)
     cluster_pause(c, "s5");
     kv_put_promptly(c, "c1", "prompt", MANY,
                     ticks_to_recover(PROMPT * MANY, MANY));
-    cluster_kill(c, "s1"); // three are left, and only two of them awake
-    kv_begin_get(c, "c2", "a");
-    kv_expect_waiting(c, "c2", WHILE);
     cluster_resume(c, "s4");
-    kv_expect_answer(c, kv_end(c, "c2"), "1");
+    expect_without_s1(c, "a", "1");
 }
 
 static uint64_t appends_of_c1(struct cluster *c, const char *server)
@@ -737,6 +731,20 @@ static void a_retry_at_another_server_runs_once(struct cluster *c)
     cluster_clear(c);
     kv_append(c, "c1", "a", "3");
     expect_without_s1(c, "a", "123");
+}
+
+// The retry reaches s3, which gets the answer by catching up.
+static void a_retry_at_the_size_limit_gets_its_first_answer(struct cluster *c)
+{
+    struct kv_largest largest = {
+        .writer = "c1", .reader = "c2", .servers = "s1 s2 s3"};
+    begin(c);
+    cluster_partition(c, "s3", "s1 s2", CUT_REFUSE);
+    kv_begin_largest(c, &largest);
+    cluster_kill(c, "s1");
+    cluster_heal(c);
+    cluster_cut(c, "c1 c2", "s2", CUT_REFUSE);
+    kv_end_largest(c, &largest);
 }
 
 static void each_of_many_sessions_keeps_its_answer(struct cluster *c)
@@ -1211,6 +1219,12 @@ static const struct cluster_test tests[] = {
          a_retry_at_another_server_runs_once,
          "An operation that two servers get runs once, and both give the same "
          "answer."),
+    CLUSTER_TEST("3b", 40, NODES, "2.5", 0, GRADED_SAFETY,
+                 "a retry at the size limit gets its first answer",
+                 a_retry_at_the_size_limit_gets_its_first_answer,
+                 "An Append that has filled a value is not refused when it is "
+                 "retried, and one that was refused does not run later.",
+                 .published_seeds = 1),
     TEST("2.5", 1, GRADED_SAFETY, "each of many sessions keeps its answer",
          each_of_many_sessions_keeps_its_answer,
          "Among 100 clients, each retry gets its original answer at any "

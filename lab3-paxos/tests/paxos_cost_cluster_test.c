@@ -246,7 +246,7 @@ static const struct cluster_test tests[] = {
     TEST("1.12", 1, "large values get more time", large_values_get_more_time,
          "A call's timeout grows with the value that it may carry, so a large "
          "value is not sent again."),
-    TEST("1.12", 1, "one round at a time", one_round_at_a_time,
+    TEST("1.2", 1, "one round at a time", one_round_at_a_time,
          "Only one thread of a peer at a time runs a round for an instance."),
     TEST("1.1", 1, "a paused peer learns large values",
          a_paused_peer_learns_large_values,

@@ -447,7 +447,7 @@ static const struct cluster_test tests[] = {
          ballots_are_unique_numbers,
          "No two peers use the same ballot, ballots are compared as numbers, "
          "and a proposer goes above those that it has seen."),
-    TEST("1.8", 1, GRADED_SAFETY, "a decision is permanent",
+    TEST("1.5", 1, GRADED_SAFETY, "a decision is permanent",
          a_decision_is_permanent,
          "An acceptor that knows the decision answers with it, and keeps "
          "it."),

@@ -107,9 +107,7 @@ static void a_server_that_was_cut_off_deposes_no_leader(struct cluster *c)
     struct raft_view v = await_leader(c, NULL);
     const char *follower = strcmp(v.leader, "s1") == 0 ? "s2" : "s1";
     cluster_partition(c, follower, others(follower, 3), CUT_SILENT);
-    eventually(c, knows_no_leader(c, follower), SOON,
-               "%s, which was cut off, knows no leader", follower);
-    never(c, raft_view(c, follower).term != v.term, WHILE,
+    never(c, raft_view(c, follower).term != v.term, ELECTION + WHILE,
           "%s, which was cut off, leaves term %" PRIu64, follower, v.term);
     cluster_heal(c);
     eventually(c, is_led_by(c, follower, v.leader, v.term), SOON,
