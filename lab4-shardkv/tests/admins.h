@@ -40,7 +40,7 @@ struct admins {
     size_t done;
     uint64_t known; // the highest number in any answer so far
     Shard__Config *configs[CONFIGS];
-    bool expects_few_moves; // B3 is checked too
+    bool expects_few_moves; // the balance (B1 to B3) is checked too
 };
 
 extern const char *const admin_names[CLIENTS];

@@ -246,10 +246,10 @@ static void judge_changes(struct admins *l)
                                 "%s asked for configuration %" PRIu64
                                 ", and got %" PRIu64,
                                 admin_names[op->client], op->asked, n);
-        if (made && op->kind != MOVE)
+        if (made && op->kind != MOVE && l->expects_few_moves) {
             expect_balanced(l->c, op->config, n, op->config->n_groups);
-        if (made && op->kind != MOVE && l->expects_few_moves)
             expect_few_moves(l, op->config);
+        }
         // Of several Moves of a shard to one group, one has made it.
         makers[n] = op->kind == MOVE ? (makers[n] | made) : makers[n] + made;
     }

@@ -38,26 +38,6 @@ static void expect_owners(struct changer *a, const struct owners *got,
                           request);
 }
 
-// 1.4: the groups' numbers of shards differ by one at most.
-static void expect_balanced(struct changer *a, const struct owners *got)
-{
-    const char *request = client_operation(a->c, "adm");
-    unsigned groups = count_in(a);
-    unsigned assigned = 0;
-    for (const char *g = a->fleet.all; *g != '\0'; g++) {
-        unsigned most = *is_in(a, *g) ? (SHARDS + groups - 1) / groups : 0;
-        unsigned least = *is_in(a, *g) ? SHARDS / groups : 0;
-        unsigned shards = shards_of(got, *g);
-        cluster_expect_le(a->c, shards, most, "shards of group %c after %s", *g,
-                          request);
-        cluster_expect_ge(a->c, shards, least, "shards of group %c after %s",
-                          *g, request);
-        assigned += shards;
-    }
-    cluster_expect_eq(a->c, assigned, groups > 0 ? SHARDS : 0,
-                      "assigned shards after %s", request);
-}
-
 static void end_request(struct changer *a)
 {
     struct owners got = end_with_owners(a->c);
@@ -68,8 +48,7 @@ static void end_request(struct changer *a)
         wanted.number += owner_of(&wanted, (unsigned)a->number) != a->group;
         wanted.gids[a->number] = (uint64_t)(a->group - 'a') + 1;
     } else if (a->runs != CHANGER_QUERY) {
-        expect_balanced(a, &got);
-        wanted = got;
+        wanted = got; // part 4a checks the balance
         wanted.number = a->newest + 1;
     }
     expect_owners(a, &got, &wanted);

@@ -55,7 +55,10 @@ Shard__MasterStatusReply master_status(struct cluster *c, const char *name);
 
 // How many shards a group has.
 size_t config_count(const Shard__Config *config, uint64_t gid);
-// It has this number and so many groups, and its shards are balanced.
+// It has this number and so many groups.
+void expect_config(struct cluster *c, const Shard__Config *config,
+                   uint64_t number, size_t groups);
+// The same, and its shards are balanced: for tests of section 1.4.
 void expect_balanced(struct cluster *c, const Shard__Config *config,
                      uint64_t number, size_t groups);
 // The group has these servers, in this order.
@@ -69,6 +72,7 @@ bool configs_equal(const Shard__Config *one, const Shard__Config *other);
 #define ask(...) CLUSTER_AT(ask(__VA_ARGS__))
 #define ask_number(...) CLUSTER_AT(ask_number(__VA_ARGS__))
 #define ask_refused(...) CLUSTER_AT(ask_refused(__VA_ARGS__))
+#define expect_config(...) CLUSTER_AT(expect_config(__VA_ARGS__))
 #define expect_balanced(...) CLUSTER_AT(expect_balanced(__VA_ARGS__))
 #define expect_servers(...) CLUSTER_AT(expect_servers(__VA_ARGS__))
 #endif

@@ -250,8 +250,8 @@ size_t config_count(const Shard__Config *config, uint64_t gid)
     return count;
 }
 
-void expect_balanced(struct cluster *c, const Shard__Config *config,
-                     uint64_t number, size_t groups)
+void expect_config(struct cluster *c, const Shard__Config *config,
+                   uint64_t number, size_t groups)
 {
     if (config->number != number || config->n_groups != groups)
         cluster_fail_answer(c,
@@ -259,6 +259,14 @@ void expect_balanced(struct cluster *c, const Shard__Config *config,
                             " with %zu groups; "
                             "got configuration %" PRIu64 " with %zu groups",
                             number, groups, config->number, config->n_groups);
+}
+
+void expect_balanced(struct cluster *c, const Shard__Config *config,
+                     uint64_t number, size_t groups)
+{
+    expect_config(c, config, number, groups);
+    unit_rule("1.4", "After a Join or a Leave, the groups share all shards "
+                     "evenly. Without groups, all shards are unassigned.");
     size_t least = config->n_owners;
     size_t most = 0;
     for (size_t i = 0; i < groups; i++) {
@@ -275,6 +283,7 @@ void expect_balanced(struct cluster *c, const Shard__Config *config,
         cluster_fail(
             c, "there is no group, and %zu of %zu shards have an owner",
             config->n_owners - config_count(config, 0), config->n_owners);
+    unit_rule_end();
 }
 
 void expect_servers(struct cluster *c, const Shard__Config *config,

@@ -51,7 +51,7 @@ static void start_probes(struct cluster *c)
 static void expect_without_m1(struct cluster *c, uint64_t number, size_t groups)
 {
     cluster_kill(c, "m1");
-    expect_balanced(c, ask(c, "k2", "query"), number, groups);
+    expect_config(c, ask(c, "k2", "query"), number, groups);
 }
 
 static void lose_replies(struct cluster *c, const char *client)
@@ -66,18 +66,18 @@ static void lose_replies(struct cluster *c, const char *client)
 static void groups_join_and_leave(struct cluster *c)
 {
     begin(c);
-    expect_balanced(c, ask(c, "k1", "query"), 0, 0);
-    expect_balanced(c, ask(c, "k1", "join 1=a1,a2,a3"), 1, 1);
-    expect_balanced(c, ask(c, "k2", "join 2=b3,b1,b2"), 2, 2);
+    expect_config(c, ask(c, "k1", "query"), 0, 0);
+    expect_config(c, ask(c, "k1", "join 1=a1,a2,a3"), 1, 1);
+    expect_config(c, ask(c, "k2", "join 2=b3,b1,b2"), 2, 2);
     ask_refused(c, "k1", SHARD__MASTER_STATUS__GROUP_EXISTS, "join 2=x1,x2");
-    expect_balanced(c, ask(c, "k1", "query"), 2, 2);
+    expect_config(c, ask(c, "k1", "query"), 2, 2);
     const Shard__Config *config = ask(c, "k2", "query");
     expect_servers(c, config, 1, "a1,a2,a3");
     expect_servers(c, config, 2, "b3,b1,b2"); // as the Join named them
-    expect_balanced(c, ask(c, "k1", "leave 1"), 3, 1);
+    expect_config(c, ask(c, "k1", "leave 1"), 3, 1);
     ask_refused(c, "k2", SHARD__MASTER_STATUS__NO_GROUP, "leave 1");
-    expect_balanced(c, ask(c, "k2", "join 3=c1 4=d1,d2 5=e1"), 4, 4);
-    expect_balanced(c, ask(c, "k1", "leave 2 4"), 5, 2);
+    expect_config(c, ask(c, "k2", "join 3=c1 4=d1,d2 5=e1"), 4, 4);
+    expect_config(c, ask(c, "k1", "leave 2 4"), 5, 2);
     expect_without_m1(c, 5, 2);
 }
 
@@ -106,7 +106,7 @@ static void one_shard_is_moved(struct cluster *c)
     uint64_t number = config->number;
     ask_number(c, "k1", number, "move 9 504"); // it has the shard already
     ask_number(c, "k2", number + 1, "move 9 503");
-    expect_balanced(c, ask(c, "k1", "join 505=c1"), number + 2, 3);
+    expect_config(c, ask(c, "k1", "join 505=c1"), number + 2, 3);
     expect_without_m1(c, number + 2, 3);
 }
 
@@ -122,7 +122,7 @@ static void invalid_requests_are_refused(struct cluster *c)
     ask_refused(c, "k2", SHARD__MASTER_STATUS__NO_GROUP, "move 0 2");
     ask_refused(c, "k1", SHARD__MASTER_STATUS__NO_GROUP, "move 0 0");
     ask_refused(c, "k2", SHARD__MASTER_STATUS__NO_SHARD, "move 10 1");
-    expect_balanced(c, ask(c, "k1", "query 1000"), 1, 1);
+    expect_config(c, ask(c, "k1", "query 1000"), 1, 1);
     expect_without_m1(c, 1, 1);
 }
 
@@ -294,8 +294,8 @@ static void a_lagging_master_gives_no_stale_answer(struct cluster *c)
     never(c, !ask_runs(c, "d2") || !ask_runs(c, "d3"), WHILE,
           "m3 answers a Query, and cannot reach a majority");
     cluster_heal(c);
-    expect_balanced(c, ask_end(c, "d2"), 2, 2);
-    expect_balanced(c, ask_end(c, "d3"), 3, 1);
+    expect_config(c, ask_end(c, "d2"), 2, 2);
+    expect_config(c, ask_end(c, "d3"), 3, 1);
     for (uint64_t i = 3; i < 9; i += 2) {
         cluster_pause(c, "m3");
         ask(c, "k1", "join %" PRIu64 "=a%" PRIu64, i, i);
@@ -315,7 +315,7 @@ static void a_half_isolated_master_is_up_to_date(struct cluster *c)
     cluster_cut(c, "m2 m3", "m1", CUT_REFUSE);
     for (uint64_t i = 2; i < 8; i++) {
         ask(c, "k2", "join %" PRIu64 "=g%" PRIu64, i, i);
-        expect_balanced(c, ask(c, "d1", "query"), i, i);
+        expect_config(c, ask(c, "d1", "query"), i, i);
     }
     cluster_heal(c);
     expect_without_m1(c, 7, 7);
@@ -340,12 +340,12 @@ static void a_minority_does_not_answer(struct cluster *c)
     never(c, !ask_runs(c, "d1") || !ask_runs(c, "d2") || !ask_runs(c, "d3"),
           WHILE, "m1 or m2 answers, and they are two of five");
     cluster_heal(c);
-    expect_balanced(c, ask_end(c, "d1"), 3, 3);
+    expect_config(c, ask_end(c, "d1"), 3, 3);
     uint64_t number = ask_end(c, "d2")->number;
     unit_answers_begin();
     expect_range(c, "the configuration that d2 gets", 2, 3, number);
     unit_answers_end();
-    expect_balanced(c, ask_end(c, "d3"), 1, 1);
+    expect_config(c, ask_end(c, "d3"), 1, 1);
 }
 
 // A reply at the deadline comes too late for a client that runs. So k3 is
@@ -365,7 +365,7 @@ static void a_master_that_gives_up_sends_no_answer(struct cluster *c)
                "m1 gives up a Join at its deadline");
     cluster_resume(c, "k3");
     cluster_heal(c);
-    expect_balanced(c, ask_end(c, "k3"), 2, 2);
+    expect_config(c, ask_end(c, "k3"), 2, 2);
     expect_without_m1(c, 2, 2);
 }
 
@@ -374,11 +374,11 @@ static void two_of_five_masters_crash(struct cluster *c)
     begin_five(c);
     ask(c, "k1", "join 1=a1");
     cluster_kill(c, "m1");
-    expect_balanced(c, ask(c, "k1", "join 2=b1"), 2, 2);
+    expect_config(c, ask(c, "k1", "join 2=b1"), 2, 2);
     cluster_kill(c, "m3");
-    expect_balanced(c, ask(c, "k2", "join 3=c1"), 3, 3);
-    expect_balanced(c, ask(c, "k1", "query"), 3, 3);
-    expect_balanced(c, ask(c, "k1", "query 2"), 2, 2);
+    expect_config(c, ask(c, "k2", "join 3=c1"), 3, 3);
+    expect_config(c, ask(c, "k1", "query"), 3, 3);
+    expect_config(c, ask(c, "k1", "query 2"), 2, 2);
 }
 
 static void a_hung_master_delays_no_client(struct cluster *c)
@@ -390,7 +390,7 @@ static void a_hung_master_delays_no_client(struct cluster *c)
         ask_begin(c, "k1", "join %" PRIu64 "=g%" PRIu64, i, i);
         eventually(c, !ask_runs(c, "k1"), 6,
                    "the masters answer a Join, while one hangs");
-        expect_balanced(c, ask_end(c, "k1"), i, i);
+        expect_config(c, ask_end(c, "k1"), i, i);
     }
     cluster_resume(c, "m3");
     expect_without_m1(c, 11, 11);
@@ -401,9 +401,9 @@ static void a_master_without_a_socket_is_skipped(struct cluster *c)
     begin(c);
     ask(c, "k1", "join 1=a1");
     cluster_delete_socket(c, "m1"); // it is alive, and can call the others
-    expect_balanced(c, ask(c, "k1", "join 2=b1"), 2, 2);
-    expect_balanced(c, ask(c, "k2", "leave 1"), 3, 1);
-    expect_balanced(c, ask(c, "k1", "query"), 3, 1);
+    expect_config(c, ask(c, "k1", "join 2=b1"), 2, 2);
+    expect_config(c, ask(c, "k2", "leave 1"), 3, 1);
+    expect_config(c, ask(c, "k1", "query"), 3, 1);
 }
 
 // --- At most once ----------------------------------------------------------
@@ -415,13 +415,13 @@ static void a_retried_change_runs_once(struct cluster *c)
     cluster_flags(c, FAULT_FAST_LOSS);
     ask(c, "k1", "join 1=a1");
     lose_replies(c, "k1");
-    expect_balanced(c, ask(c, "k1", "join 2=b1"), 2, 2); // not GROUP_EXISTS
-    expect_balanced(c, ask(c, "k2", "query"), 2, 2);
+    expect_config(c, ask(c, "k1", "join 2=b1"), 2, 2); // not GROUP_EXISTS
+    expect_config(c, ask(c, "k2", "query"), 2, 2);
     cluster_clear(c);
     start_admins(c, "k3", "m1,m2,m3");
     cluster_inject(c, &(struct cluster_rule){
                           .at = "m1", .from = "k3", .lose_reply_percent = 100});
-    expect_balanced(c, ask(c, "k3", "leave 1"), 3, 1);
+    expect_config(c, ask(c, "k3", "leave 1"), 3, 1);
     cluster_clear(c);
     expect_without_m1(c, 3, 1);
 }
@@ -435,10 +435,10 @@ static void a_retry_at_another_master_runs_once(struct cluster *c)
     for (size_t i = 0; i < 3; i++)
         ask_begin_as(c, probes[i], 99, 1, "join 2=b1 3=c1");
     for (size_t i = 0; i < 3; i++)
-        expect_balanced(c, ask_end(c, probes[i]), 2, 3);
+        expect_config(c, ask_end(c, probes[i]), 2, 3);
     ask(c, "k1", "leave 2");
     ask_begin_as(c, "d2", 99, 1, "join 2=b1 3=c1");
-    expect_balanced(c, ask_end(c, "d2"), 2, 3); // the same answer as before
+    expect_config(c, ask_end(c, "d2"), 2, 3); // the same answer as before
 
     ask_begin_as(c, "d2", 99, 2, "leave 4");
     ask_end_refused(c, "d2", SHARD__MASTER_STATUS__NO_GROUP);
@@ -459,10 +459,10 @@ static void a_stale_request_changes_nothing(struct cluster *c)
                                              .from = "k1",
                                              .late_percent = 100,
                                              .late_ticks = LATE});
-    expect_balanced(c, ask(c, "k1", "leave 1"), 2, 1);
+    expect_config(c, ask(c, "k1", "leave 1"), 2, 1);
     cluster_clear(c);
-    expect_balanced(c, ask(c, "k2", "join 1=a1"), 3, 2);
-    expect_balanced(c, ask(c, "k1", "join 3=c1"), 4, 3);
+    expect_config(c, ask(c, "k2", "join 1=a1"), 3, 2);
+    expect_config(c, ask(c, "k1", "join 3=c1"), 4, 3);
     // The four changes and the late request.
     eventually(c, master_status(c, "m1").applied >= 5, SOON,
                "m1 applies the late request as well");
@@ -482,7 +482,7 @@ static void an_abandoned_change_replaces_no_answer(struct cluster *c)
     ask_begin_as(c, "d1", 99, 1, "join 1=a1");
     client_wait(c, "d1", SOON); // no client reads the answer
     ask_begin_as(c, "d1", 99, 2, "join 2=b1");
-    expect_balanced(c, ask_end(c, "d1"), 2, 2);
+    expect_config(c, ask_end(c, "d1"), 2, 2);
     expect_without_m1(c, 2, 2);
 }
 
@@ -538,8 +538,8 @@ static void expect_all_changes(struct cluster *c)
     Shard__Config *seen[SEEN_MAX] = {NULL};
     expect_agreement(c, probes, 3, seen, EACH * CLIENTS);
     for (uint64_t n = 1; n <= EACH * CLIENTS; n++)
-        expect_balanced(c, seen[n], n,
-                        n <= 2 * CLIENTS ? n : (size_t)(4 * CLIENTS - n));
+        expect_config(c, seen[n], n,
+                      n <= 2 * CLIENTS ? n : (size_t)(4 * CLIENTS - n));
     for (uint64_t k = 1; k <= CLIENTS; k++)
         if (config_group(seen[EACH * CLIENTS], k) == NULL)
             cluster_fail_answer(c, "group %d has joined, and is not there",
@@ -609,15 +609,14 @@ static void old_slots_are_discarded(struct cluster *c)
 static const struct cluster_test tests[] = {
     TEST("1.3", 1, GRADED_SAFETY, "groups join and leave",
          groups_join_and_leave,
-         "A group that joins gets its share of the shards, and the shards of "
-         "one that leaves go to the others, at all masters."),
+         "A Join adds its groups to the configuration, and a Leave removes "
+         "them, at all masters."),
     TEST("1.3", 1, GRADED_SAFETY, "the last group leaves and rejoins",
          the_last_group_leaves_and_rejoins,
          "When the last group leaves, all shards are unassigned; the next "
          "group to join gets them."),
     TEST("1.3", 1, GRADED_SAFETY, "one shard is moved", one_shard_is_moved,
-         "A Move moves that shard alone, and stays until the next Join or "
-         "Leave."),
+         "A Move assigns that shard alone, without balancing."),
     TEST("1.3", 1, GRADED_SAFETY, "invalid requests are refused",
          invalid_requests_are_refused,
          "An invalid request makes no configuration, and the answer says why."),

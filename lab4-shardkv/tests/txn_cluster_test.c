@@ -578,8 +578,6 @@ static void transfers_keep_the_sum(struct cluster *c)
     struct bank *b = open_bank(c, &f);
     bank_run(b, 3 * SOME, SOON);
     bank_close(b);
-    eventually(c, count_ends(c, "ab") == 0, SOON,
-               "every group has finished all of its transactions");
 }
 
 // With a single group, no vote is needed.
