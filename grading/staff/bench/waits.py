@@ -87,7 +87,8 @@ ROWS = [
         for lab, seeds in ((2, 2000), (3, 2000), (4, 1000), (5, 1000))
     ),
     # Keep the key: with a new one, the reference would rerun its checks, which
-    # it does only once per class.
+    # it does only once per class. Fix the factor for time limits: each clone would
+    # measure its own, and runs with processes cost more with a higher one.
     *(
         Row(
             f"grading, lab {lab}",
@@ -96,7 +97,8 @@ ROWS = [
             PROCESSOR,
             1,
             prepare=f"make grade-time LAB={lab} N=1",
-            reset=f"cd build/grade/perfect-{lab} && rm -r runs students",
+            reset=f"cd build/grade/perfect-{lab} && rm -r runs students"
+            " && echo 2 >machine",
         )
         for lab in (2, 3, 4)
     ),
