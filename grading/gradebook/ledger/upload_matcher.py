@@ -54,8 +54,8 @@ class UploadMatcher:
         self.results_by_owner: dict[str, list[Result]] = collections.defaultdict(list)
         self.results_by_group: dict[str, list[Result]] = collections.defaultdict(list)
         self.group_by_label: dict[str, str] = {}  # "" for an individual's upload
-        # By group: the uids of those whom a download has credited with its work.
-        self.owners_by_group: dict[str, set[str]] = collections.defaultdict(set)
+        # By group: the uids of its members in any download or worksheet so far.
+        self.seen_in_group: dict[str, set[str]] = collections.defaultdict(set)
         self.last_download = DownloadReceived(lab="", labels=[], seen=0)  # none yet
         self.newest_read_time = 0.0  # when the grader read the newest download
         self.roster_time = 0.0  # when the grader received the current roster
@@ -85,7 +85,7 @@ class UploadMatcher:
         result.seen = Seen(first=original.seen.first, last=0)
         self.results[result.label] = result
         self.group_by_label[result.label] = group
-        self.owners_by_group[group].update(owners)
+        self.seen_in_group[group].update(owners)
         self.results_by_group[group].append(result)
         for uid in owners:
             self.results_by_owner[uid].append(result)
@@ -252,12 +252,13 @@ class UploadMatcher:
             row = roster.rows[min(members)]  # any member's row will do
             for uid in self._members_so_far(group) - members:
                 self._record_evidence(roster, row, uid, self.results_by_group[group])
+            self.seen_in_group[group] |= members
 
     def _members_so_far(self, group: str) -> set[str]:
         """Returns the uids of everyone who was in a group up to the current roster. The
         teams' history also covers the worksheets whose times are unusable, which the
-        matcher never gets."""
-        members = set(self.owners_by_group[group])
+        matcher never gets. That history alone is not enough: a correction erases it."""
+        members = set(self.seen_in_group[group])
         for version in self.team_history:
             if version.since <= self.roster_time:
                 members |= version.members_by_key.get(group, frozenset())

@@ -434,15 +434,30 @@ def test_regrouping_changes_no_grade(term, command):
     assert final_points(term) == before
 
 
+def listing_without_group_a(moodle):
+    uploads = (moodle.directory / "submissions-1.list").read_text()
+    others = re.sub(r".*Group A.*\n", "", uploads)
+    return moodle.term.write("../others.list", others).removesuffix(".list")
+
+
+def test_correcting_the_teams_hides_no_ungraded_upload(term):
+    moodle = Assignment(term, "5.1/regrouped", "02-02")
+    no_upload = r'"Submitted[^"]*",("Group A",.*),"Sunday[^"]*"'
+    worksheet = moodle.edited("worksheet-1", no_upload, r'"No submission",\1,-')
+    moodle.grade(listing_without_group_a(moodle), worksheet)
+    alone = 'cy@example.org,"No submission","Z",,20.00,Yes,-,-,'
+    moodle.exported(moodle.edited("worksheet-3", "cy@example.org.*", alone))
+    correction = term.write("../teams.csv", "email,team\ncy@example.org,Z\n")
+    moodle.run("report", "1-a", "--roster", correction)
+    assert "an upload that is not graded" in moodle.run("explain", "Cy Cole")
+
+
 def test_a_former_member_waits_for_the_groups_ungraded_upload(term):
     """No download has group A's upload, and only a worksheet with unusable times shows
     that Cy was in that group."""
     moodle = Assignment(term, "5.1/regrouped", "02-02")
-    uploads = (moodle.directory / "submissions-1.list").read_text()
-    others = re.sub(r".*Group A.*\n", "", uploads)
-    listing = term.write("../others.list", others).removesuffix(".list")
     wrong_zone = moodle.edited("worksheet-1", 'g -  - "', 'g - 3 hours late -  - "')
-    moodle.grade(listing, wrong_zone)
+    moodle.grade(listing_without_group_a(moodle), wrong_zone)
     assert "does not fit the due date" in moodle.output
     moodle.exported("worksheet-3")
     moodle.run("confirm", "1-a", "Cy Cole")  # the teams are right
