@@ -47,6 +47,7 @@ void draw_end(struct drawing *d, FILE *out, const char *about)
     fclose(d->out);
     fclose(d->over);
     fprintf(out,
+            "<div class=\"wide\" tabindex=\"0\">"
             "<svg xmlns=\"http://www.w3.org/2000/svg\" role=\"img\" "
             "viewBox=\"0 0 %d %.0f\"><title>%s</title>\n",
             DRAW_WIDTH, d->y + 4, about);
@@ -54,7 +55,7 @@ void draw_end(struct drawing *d, FILE *out, const char *about)
         fwrite(d->texts[i], 1, d->sizes[i], out);
         free(d->texts[i]);
     }
-    fprintf(out, "</svg>\n");
+    fprintf(out, "</svg></div>\n");
     free(d->rows);
     layout_release(&d->layout);
 }

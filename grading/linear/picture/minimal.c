@@ -113,12 +113,13 @@ static void put_row(FILE *out, const struct linear_history *h,
 static void put_table(FILE *out, const struct linear_history *h,
                       const struct linear_explanation *e)
 {
-    fprintf(out, "<table><tr><th></th><th>client</th><th>operation</th>"
+    fprintf(out, "<div class=\"wide\" tabindex=\"0\">"
+                 "<table><tr><th></th><th>client</th><th>operation</th>"
                  "<th class=\"n\">called</th><th class=\"n\">returned</th>"
                  "<th class=\"n\">took</th><th>outcome</th></tr>\n");
     for (size_t i = 0; i < e->minimal.count && i < ROWS; i++)
         put_row(out, h, e, i);
-    fprintf(out, "</table>\n");
+    fprintf(out, "</table></div>\n");
     if (e->minimal.count > ROWS)
         fprintf(out, "<p class=\"dim\">And %zu more.</p>\n",
                 e->minimal.count - ROWS);

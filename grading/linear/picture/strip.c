@@ -77,6 +77,7 @@ void draw_strip(FILE *out, const struct linear_history *h, uint32_t key,
     struct strip *s = xcalloc(1, sizeof *s);
     count_all(s, h, key, ops, count);
     fprintf(out,
+            "<div class=\"wide\" tabindex=\"0\">"
             "<svg xmlns=\"http://www.w3.org/2000/svg\" role=\"img\" "
             "class=\"strip\" viewBox=\"0 0 %d %d\"><title>How many operations "
             "of the key are called when</title>\n",
@@ -97,6 +98,6 @@ void draw_strip(FILE *out, const struct linear_history *h, uint32_t key,
         draw_time(out, s->last - s->first, true);
     else
         fprintf(out, "%.0f", s->last);
-    fprintf(out, "</text></svg>\n");
+    fprintf(out, "</text></svg></div>\n");
     free(s);
 }

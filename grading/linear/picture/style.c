@@ -60,6 +60,9 @@ const char page_style[] =
     ".fault{stroke:var(--dim);stroke-dasharray:1 3;fill:none}\n"
     ".all{stroke:var(--line);stroke-width:3}"
     ".drawn{stroke:var(--ink);stroke-width:3}\n"
+    // On a narrow screen, pictures and tables stay legible, and scroll.
+    "@media screen and (max-width:48em){.wide{overflow-x:auto}"
+    ".wide svg{min-width:800px}.wide table{min-width:36em}}\n"
     "@media print{body{margin:0;max-width:none}"
     "svg,pre,tr{page-break-inside:avoid}}\n";
 
