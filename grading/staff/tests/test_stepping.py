@@ -400,6 +400,18 @@ def test_shortcuts_can_be_turned_off_and_leave_enter_to_controls(browser):
 
 
 @pytest.mark.browser
+def test_a_narrow_toolbar_scrolls_to_the_chosen_view(browser):
+    browser.get(show(2, WORLD).as_uri())
+    right_edge = browser.execute_script(
+        "document.querySelector('.bar').style = 'width: 200px; flex-wrap: nowrap;"
+        " overflow-x: auto; white-space: nowrap; box-sizing: border-box';"
+        "byId('w2').click();"
+        "return byId('w2').labels[0].getBoundingClientRect().right"
+    )
+    assert right_edge < 201
+
+
+@pytest.mark.browser
 def test_the_page_shows_two_raft_leaders_and_their_logs(browser):
     browser.get(show("3-raft", "the leader is cut off").as_uri())
     select(browser, "replies to c2")
