@@ -234,7 +234,11 @@ def test_a_narrow_site_works_with_a_keyboard(browser, visit):
     assert browser.find_elements("css selector", "pre[tabindex='0']")
     menu = browser.find_element("css selector", "[role=button][aria-label=Menu]")
     menu.send_keys("\n")
-    assert browser.find_element("id", "__drawer").is_selected()
+    drawer = browser.find_element("id", "__drawer")
+    assert drawer.is_selected()
+    assert browser.find_elements("css selector", ".md-nav--primary :focus")
+    browser.find_element("css selector", "pre[tabindex='0']").send_keys("")
+    assert not drawer.is_selected(), "the menu covers the focus"
 
 
 def text_in(path):

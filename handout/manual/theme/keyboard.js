@@ -34,10 +34,19 @@ menu.addEventListener("focusin", ({ target }) => {
         if (!checkbox.parentNode.contains(target)) checkbox.click();
 });
 
+// The open drawer covers the page, so it takes the keyboard's focus, and closes when that leaves.
+const menuButton = document.querySelector("[for=__drawer] .toggle");
+menuButton.addEventListener("keydown", () => {
+    if (drawer.checked) menu.querySelector("a").focus();
+});
+document.addEventListener("focusin", ({ target }) => {
+    if (drawer.checked && !menu.contains(target)) drawer.click();
+});
+
 document.addEventListener("keydown", (key) => {
     if (key.key === "Escape" && drawer.checked) {
         drawer.click();
-        document.querySelector("[for=__drawer] .toggle").focus();
+        menuButton.focus();
     }
     // Material's shortcuts are single letters that cannot be turned off (WCAG 2.1.4).
     if (key.key.length === 1 && !document.getElementById("__search").checked) key.stopPropagation();
