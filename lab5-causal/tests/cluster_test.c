@@ -436,6 +436,8 @@ static void put_on_time(struct run *r, int server)
 
 static void stamps_follow_causes(struct cluster *c)
 {
+    // They raise s1's `count` above the one that s3 reaches by gossip alone.
+    enum { COUNTED_PUTS = 40 };
     // From the start: any message may carry a clock.
     cluster_partition(c, "s1 s2", "s3", CUT_SILENT);
     struct run *r = run_begin(c, 3, WITH_SESSIONS);
@@ -449,6 +451,9 @@ static void stamps_follow_causes(struct cluster *c)
     cluster_step_clock(c, "s3", -HOUR_MS);
     PUT(r, 3, 3, 3);
     put_on_time(r, 1);
+    cluster_step_clock(c, "s1", -HOUR_MS / 2);
+    for (int i = 0; i < COUNTED_PUTS; i++)
+        PUT(r, 1, 1, 1);
     cluster_heal(c);
     AWAIT(r, 3, 3, PUT(r, 1, 1, 1));
     PUT(r, 3, 3, 2);
