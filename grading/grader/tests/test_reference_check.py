@@ -48,7 +48,8 @@ class Class:
         return log
 
     def add_fault(self):
-        """Returns an empty file. Its lines say how runs end, whoever's they are."""
+        """Returns an empty file that simulates a broken machine. Each line written to
+        it sets a run's finding, for every submission and for the reference."""
         fault, script = Path(self.top).with_name("fault"), Path(self.top, TEST_SH)
         fault.touch()
         answer = f"<<END\n$(cat {course.ANSWER} {fault})\nEND"

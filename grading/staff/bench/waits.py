@@ -86,9 +86,9 @@ ROWS = [
         )
         for lab, seeds in ((2, 2000), (3, 2000), (4, 1000), (5, 1000))
     ),
-    # Keep the key: with a new one, the reference would rerun its checks, which
-    # it does only once per class. Fix the factor for time limits: each clone would
-    # measure its own, and runs with processes cost more with a higher one.
+    # Keep the key, so that each round has the same seeds. Set the factor for time
+    # limits: each clone would measure its own, and a higher factor makes runs with
+    # processes cost more.
     *(
         Row(
             f"grading, lab {lab}",
