@@ -204,6 +204,7 @@ def main() -> int:
     if not record.this_commit()[1]:
         print("warning: uncommitted changes are not measured")
     left = suites.environment(CCACHE_DISABLE="1")
+    left.pop("ONLY", None)  # `make grade-time` would take it for its own
     os.environ.clear()
     os.environ.update(left)
     place = "build/waits"

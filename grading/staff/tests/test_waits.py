@@ -14,7 +14,9 @@ from handout.labs import TOP
 @pytest.fixture
 def history(scratch):
     for recipe in ("false", "echo holds in all 1", "echo holds in all 1,000,000"):
-        Path(scratch, "Makefile").write_text(f"search:\n\t@{recipe}\n")
+        # Some timed targets have an ONLY of their own, so ours must not reach them.
+        makefile = f"search:\n\t@test -z '$(ONLY)'\n\t@{recipe}\n"
+        Path(scratch, "Makefile").write_text(makefile)
         subprocess.run(
             "git init -q && git add . && git -c user.name=t -c "
             "user.email=t@example.org commit -qm t",
