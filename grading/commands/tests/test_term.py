@@ -2,6 +2,7 @@
 import csv
 import errno
 import itertools
+import json
 import os
 import re
 import runpy
@@ -55,7 +56,9 @@ def hand_in(directory, login, day, files):
 
 
 def runs():
-    return len(list(Path().glob("grades/*/runs/*/*.json")))
+    """Counts the stored runs of graded tests, without those of the search."""
+    paths = Path().glob("grades/*/runs/*/*.json")
+    return sum(json.loads(path.read_text())["attempt"] != "search" for path in paths)
 
 
 def hand_out():
@@ -126,7 +129,7 @@ echo 7; SLURM_ARRAY_TASK_ID=1 sh -c "$word" >"$log" 2>&1"""
     assert run.returncode == 1 and "31.5" in run.stdout, run
     assert "cy" in results.load_brief("../Ann's term/grades/lab1-a", "1")
     script = runpy.run_path(f"{TOP}/grading/grade")
-    monkeypatch.setattr(script["doctor"], "examine", lambda *words: words[2])
+    monkeypatch.setattr(script["doctor"], "run_doctor", lambda *_, **kw: kw["term_lab"])
     assert script["run"](script["arguments"](["doctor", "1-b"])).hidden
 
 
@@ -143,7 +146,7 @@ def correct():
         for _, result in sorted(results.load_brief("grades/lab1-a", "1").items())
     ] == [[], ["search"]]
     assert "points changed" not in grade("1-a", "../a")
-    assert runs() == before[0] + 2 + 3, "only the corrected test, and published seeds"
+    assert runs() == before[0] + 2, "only the corrected test runs again"
     grade("term", "export", "canvas")
     assert rows("term.csv")[1:] == [
         ["Ann A", "1", "40", "40", "100", "1", ""],
