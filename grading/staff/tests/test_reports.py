@@ -141,8 +141,10 @@ def check_links(tree, screen, again):
 
 
 def rows_of_failure(screen):
+    """Leaves out the nodes' logs, which `T=` shows in full above the report."""
     after = r"the other tests|not run|points|to do|next|\d+ passed"
     failure = re.search(rf"(?ms)^[^\n]*\. FAILED .*?(?=^({after})\b)", screen)[0]
+    failure = re.sub(r"(?m)^\d+\.\d{3} .*\n", "", failure)
     return sum(1 + max(len(line) - 1, 0) // COLUMNS for line in failure.splitlines())
 
 
