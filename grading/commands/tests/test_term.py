@@ -2,7 +2,6 @@
 import csv
 import errno
 import itertools
-import json
 import os
 import re
 import runpy
@@ -56,9 +55,7 @@ def hand_in(directory, login, day, files):
 
 
 def runs():
-    """Counts the stored runs of graded tests, without those of the search."""
-    paths = Path().glob("grades/*/runs/*/*.json")
-    return sum(json.loads(path.read_text())["attempt"] != "search" for path in paths)
+    return len(list(Path().glob("grades/*/runs/*/*.json")))
 
 
 def hand_out():
@@ -146,7 +143,7 @@ def correct():
         for _, result in sorted(results.load_brief("grades/lab1-a", "1").items())
     ] == [[], ["search"]]
     assert "points changed" not in grade("1-a", "../a")
-    assert runs() == before[0] + 2, "only the corrected test runs again"
+    assert runs() == before[0] + 2 + 27, "only the corrected test, and Bob's search"
     grade("term", "export", "canvas")
     assert rows("term.csv")[1:] == [
         ["Ann A", "1", "40", "40", "100", "1", ""],
