@@ -11,7 +11,7 @@ FROM debian:12
 ARG MARK=student
 RUN apt-get update && \
     apt-get install -y --no-install-recommends ca-certificates git make
-COPY grading/make/deps.sh grading/make/deps.list /opt/course/
+COPY grading/make/deps.sh grading/make/deps.list grading/make/quietly /opt/course/
 RUN sh /opt/course/deps.sh install "$MARK"
 
 WORKDIR /course

@@ -8,7 +8,7 @@ import sys
 import tempfile
 from typing import Any
 
-from grading.support import processors, suites
+from grading.support import processors, suites, terminal
 from handout import assignments, labs, owned, texts, tree
 
 
@@ -58,7 +58,8 @@ def main() -> None:
 
 if __name__ == "__main__":
     try:
-        main()
+        with terminal.working(sys.stderr):
+            main()
     except tree.Unusable as problem:
         print(problem, file=sys.stderr)
         sys.exit(2)

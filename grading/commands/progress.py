@@ -2,7 +2,8 @@
 
     410 of 900 tests, about 12 min left; ann: 3 tests left, longest 41 s
 
-On a terminal, this line is updated in place. In a log, a line is added every minute.
+On a terminal, this line is updated in place. In a log, a line is added every 20
+seconds.
 
 A Work (judge.py) is the state of one submission's grading. This module reads its
 `tests`, their `outcomes` so far, the runs that are `going`, and the number of tests
@@ -20,7 +21,8 @@ from grading.support.text import clean, plural
 
 ERASE_REST_OF_LINE = "\x1b[K"
 TERMINAL_INTERVAL_S = 1  # between two updates on a terminal
-LOG_INTERVAL_S = 60  # between two lines when the output is not a terminal
+LOG_INTERVAL_S = 20  # between two lines when the output is not a terminal
+FIRST_LINE_S = 5  # the builds before it may have been silent too
 SLOW_S = 20  # a run this long is expected to time out
 LIMIT_S = 60  # the longest time limit; the machine's factor scales both
 # The first seconds go into builds, so an estimate waits for this fraction of
@@ -78,8 +80,10 @@ class Progress:
     def __init__(self, time_factor: float, has_checks: bool) -> None:
         self.time_factor = time_factor
         self.test_share = 0.5 if has_checks else 1  # of a submission's time
-        self.begun = self.last_printed = time.monotonic()
+        self.begun = time.monotonic()
         self.is_terminal = sys.stdout.isatty()
+        self.interval_s = TERMINAL_INTERVAL_S if self.is_terminal else LOG_INTERVAL_S
+        self.due = self.begun + min(self.interval_s, FIRST_LINE_S)
 
     def update(self, works: Sequence[Work], test_counts: Sequence[int]) -> None:
         """Updates the display, if enough time has passed.
@@ -88,10 +92,9 @@ class Progress:
         test_counts: each submission's number of tests, whether or not it has started.
         """
         now = time.monotonic()
-        interval_s = TERMINAL_INTERVAL_S if self.is_terminal else LOG_INTERVAL_S
-        if now - self.last_printed < interval_s:
+        if now < self.due:
             return
-        self.last_printed = now
+        self.due = now + self.interval_s
         text = self.line(works, test_counts, now)
         if self.is_terminal:
             width = terminal.columns() - 1

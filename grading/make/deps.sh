@@ -130,6 +130,14 @@ advise() { # " PACKAGE ..."
     esac
 }
 
+briefly() { # " PACKAGE ..."
+    echo "$1" | awk -v most=10 '{
+        gsub(/[|][^ ]*/, "")
+        for (i = 1; i <= NF && i <= most; i++) printf " %s", $i
+        if (NF > most) printf " and %d more", NF - most
+    }'
+}
+
 install_packages() { # " PACKAGE ..."
     sudo=
     [ "$(id -u)" -eq 0 ] || sudo="sudo -n"
@@ -137,10 +145,12 @@ install_packages() { # " PACKAGE ..."
         advise "$1" >&2
         exit 2
     fi
-    echo "installing$1"
+    "$here/quietly" "installing$(briefly "$1")" "$here/deps.sh" apt "$1" "$sudo"
+}
+
+run_apt() { # " PACKAGE ..." SUDO
     # shellcheck disable=SC2046,SC2086 # these are lists of words
-    $sudo $update && $sudo env DEBIAN_FRONTEND=noninteractive $install \
-        $(known "$1")
+    $2 $update && $2 env DEBIAN_FRONTEND=noninteractive $install $(known "$1")
 }
 
 # One message type and one file of C, from the .proto file to the object.
@@ -167,6 +177,10 @@ try_programs() { # DIRECTORY
 
 if [ "$1" = library ]; then
     library "$2" "$3"
+    exit
+fi
+if [ "$1" = apt ]; then # for install_packages
+    run_apt "$2" "$3"
     exit
 fi
 if [ "$(uname -s)" != Linux ]; then

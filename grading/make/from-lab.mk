@@ -1,5 +1,6 @@
 # from-lab.mk - passes the goals that are typed in a lab's directory to the top Makefile.
 MAKEFLAGS += --no-print-directory
+export COURSE_TYPED_IN := $(CURDIR)
 .PHONY: force all
 .NOTPARALLEL: # `make -j clean test` runs the targets in order
 

@@ -56,9 +56,8 @@ uninstall:  ## remove the files that `make install` wrote: PREFIX=/usr/local DES
 	@$(COURSE_PLACE) uninstall
 
 deb:  ## build Debian packages of the course and of `linear`
-	@rm -rf $(BUILD)/deb && mkdir -p $(BUILD)
-	@$(MAKE) VARIANT=release install prefix=/usr \
-	    DESTDIR=$(BUILD)/deb >$(BUILD)/deb.log || { cat $(BUILD)/deb.log; exit 1; }
+	@rm -rf $(BUILD)/deb
+	@grading/make/quietly 'building the course' $(MAKE) VARIANT=release install prefix=/usr DESTDIR=$(BUILD)/deb
 	@grading/staff/install/deb $(BUILD)/release $(BUILD)/deb
 
 ##@ maintainers

@@ -57,9 +57,11 @@ USER_FLAGS   := $(foreach name,CPPFLAGS CFLAGS LDFLAGS,$(if $($(name)),$(name)=$
 AGAIN_GOAL   := test
 UNIT_COMMAND ?= $(strip make $(AGAIN_GOAL) $(filter-out VARIANT=debug CC=gcc %=,$(SETTINGS)) $(USER_FLAGS))
 AGAIN         = UNIT_COMMAND=$(call quote,$(UNIT_COMMAND))
-# Where failures are kept. For a make that was typed in a lab's directory, a printed
-# path must be absolute.
-KEPT := $(call quote,$(if $(findstring $(CURDIR)/lab,$(value PWD)),$(abspath $(BUILD)),$(BUILD)))
+# If make was typed in a lab's directory, scripts print COURSE_TOP before a path.
+export COURSE_TOP := $(if $(findstring $(CURDIR)/lab,$(value COURSE_TYPED_IN)),../)
+# Where failures are kept. The runner prints the path as it gets it.
+IN_LAB := $(COURSE_TOP)$(findstring $(CURDIR)/lab,$(value PWD))
+KEPT   := $(call quote,$(if $(IN_LAB),$(abspath $(BUILD)),$(BUILD)))
 COMMON_ENV = LAB_TIME_SCALE=$(LAB_TIME_SCALE) $(AGAIN)
 TEST_ENV   = $(COMMON_ENV) SIM_STATES=1 UNIT_FAILED=$(KEPT)/failed $(START.$(VARIANT))
 
@@ -69,7 +71,8 @@ TYPED_J := $(if $(findstring command,$(origin J)),$(J))
 J ?= 5-10
 # The build's findings in the lab that is graded. A sanitizer adds constructors.
 FORGERY := $(if $(IS_PLAIN),$(LAB_FOLDER:%=$(LINKED)/found/%.forgery))
-TEST_OPTIONS = -o $(OUT:$(BUILD)/%=$(BUILD)/tests-%.jsonl) -e $(BUILD)/times -l $(BUILD)/last-failures \
+ROWS    := $(OUT:$(BUILD)/%=$(BUILD)/tests-%.jsonl)
+TEST_OPTIONS = -o $(ROWS) -e $(BUILD)/times -l $(BUILD)/last-failures \
     $(FORGERY:%=-f %) $(HAS_ALL_GRADED:1=-a) -u $(call quote,$(UNDER))
 
 # `make points` also simulates the cluster tests in the variant `memory`. The sanitizer's

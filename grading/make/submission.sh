@@ -15,12 +15,12 @@ refuse() {
 }
 
 fail() { # WHY
-    printf '%s\n' "$archive would get NO POINTS: $1." >&2
+    printf '%s\n' "$shown would get NO POINTS: $1." >&2
     exit 1
 }
 
 unchecked() { # WHY
-    refuse "$archive is packed but not checked: $1."
+    refuse "$shown is packed but not checked: $1."
 }
 
 say() { # WHAT PATH
@@ -34,6 +34,7 @@ written=$(awk '$1 == "submit" { $1 = ""; print; exit }' MANIFEST)
 [ -n "${written# }" ] || refuse "Lab $lab has no code for you to write, so \
 there is nothing to hand in."
 archive=submission-lab$lab.tar.gz
+shown=${COURSE_TOP:-}$archive
 
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch" ".$archive.$$"' EXIT
@@ -74,7 +75,7 @@ tar -chzf ".$archive.$$" --owner=0 --group=0 --hard-dereference \
     --transform "s,^,lab$lab/," -T "$scratch/list" ||
     refuse "$archive cannot be written. An earlier one is unchanged."
 mv ".$archive.$$" "$archive"
-echo "$archive: $(($(wc -l <"$scratch/list") - 1)) files and MANIFEST"
+echo "$shown: $(($(wc -l <"$scratch/list") - 1)) files and MANIFEST"
 $has_work || echo "you have changed none of the lab's files: is this the right directory?"
 
 # Checks the grader's size limits, and #includes that work only on this machine.
@@ -89,7 +90,6 @@ while read -r path; do
     fi
 done <"$scratch/list"
 
-echo "building it as the grader will, on top of the original handout"
 tree=$scratch/lab$lab
 full="there is no room in ${scratch%/*} (set TMPDIR to another directory)"
 gzip -t <grading/make/originals.bin ||
@@ -100,7 +100,10 @@ tar -xmzf "$archive" -C "$scratch" || unchecked "$full"
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD VARIANT WERROR WITHOUT SIM T
 unset CPPFLAGS CFLAGS LDFLAGS
 if command -v gcc >/dev/null; then unset CC; fi
-if ! said=$(LC_ALL=C make -s -C "$tree" graded "LAB=$lab" V=1 2>&1); then
+if ! LC_ALL=C grading/make/quietly \
+    'building it as the grader will, on top of the original handout' \
+    make -s -C "$tree" graded "LAB=$lab" V=1 2>"$scratch/said"; then
+    said=$(cat "$scratch/said")
     case $said in
     *"No space left on device"* | *"Disk quota exceeded"*) unchecked "$full" ;;
     esac
@@ -121,12 +124,16 @@ if [ -n "$missing" ]; then
 Use other functions, or write your own"
 fi
 # With -s, V=1 hides the lines of progress.
-warnings=$(make -s -C "$tree" warnings "LAB=$lab" V=1 2>/dev/null) ||
+# shellcheck disable=SC2016 # for the inner shell
+grading/make/quietly 'building it for the simulation' \
+    sh -c 'make -s -C "$1" warnings "LAB=$2" V=1 >"$1/warnings"' sh "$tree" "$lab" \
+    2>/dev/null ||
     unchecked "it builds, but not for the simulation; \`make test SIM=1\` says why"
+warnings=$(cat "$tree/warnings")
 if [ -n "$warnings" ]; then
     printf '%s\n' "$warnings"
-    echo "$archive builds, but that costs points: a part is capped if its code \
+    echo "$shown builds, but that costs points: a part is capped if its code \
 cannot be simulated. See docs/learn/points.md, or type \`make points\`."
 else
-    echo "$archive builds: hand it in"
+    echo "$shown builds: hand it in"
 fi

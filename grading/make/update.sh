@@ -62,11 +62,11 @@ while read -r path kind before after; do
         echo "  updated  $path"
     elif [ "$kind" = owned ]; then
         put "$new/$path" "$aside/$path.new"
-        echo "  kept     $path: compare it with $aside/$path.new"
+        echo "  kept     $path: compare it with ${COURSE_TOP:-}$aside/$path.new"
     else
         put "$path" "$aside/$path.yours"
         put "$new/$path" "$path"
-        echo "  updated  $path: your version is now $aside/$path.yours"
+        echo "  updated  $path: your version is now ${COURSE_TOP:-}$aside/$path.yours"
     fi
 done <"$new/.changes"
 put "$new/MANIFEST" MANIFEST

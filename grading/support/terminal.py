@@ -2,11 +2,15 @@
 
 A terminal gets summaries of what is too long for its screen; pipes and files get all.
 """
+import contextlib
+import os
 import shutil
 import sys
+import threading
+import time
 import unicodedata
-from collections.abc import Sequence
-from typing import NamedTuple
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple, TextIO
 
 from grading.support.text import clean
 
@@ -14,6 +18,9 @@ INDENT = "    "
 TITLE_MAX = 26  # characters
 ROWS_MAX = 12  # of a table on a terminal
 NAMES_MAX = 4  # in a sentence on a terminal
+# Between two signs of life. A terminal's line is replaced, and a pipe gets a new one.
+TERMINAL_INTERVAL_S = 5
+PIPE_INTERVAL_S = 12
 
 
 class Row(NamedTuple):
@@ -24,6 +31,11 @@ class Row(NamedTuple):
 
 def columns() -> int:
     return shutil.get_terminal_size().columns
+
+
+def shown_path(path: object) -> str:
+    """Returns a path in the tree as it leads from where make was typed."""
+    return os.path.join(os.environ.get("COURSE_TOP", ""), str(path))
 
 
 def is_too_long(count: int, most: int = ROWS_MAX) -> bool:
@@ -72,6 +84,32 @@ def wrap(text: str, indent: str = "") -> list[str]:
 def say(*sentences: str) -> None:
     for line in wrap("\n".join(filter(None, sentences))):
         print(line, flush=True)
+
+
+@contextlib.contextmanager
+def working(out: TextIO) -> Iterator[None]:
+    """Shows that a long block is still running. A short block prints nothing."""
+    ended = threading.Event()
+    is_terminal = out.isatty()
+    interval_s = TERMINAL_INTERVAL_S if is_terminal else PIPE_INTERVAL_S
+
+    def tick() -> None:
+        text = ""
+        begun_s = time.monotonic()
+        with contextlib.suppress(OSError):  # the block's own output will fail too
+            while not ended.wait(interval_s):
+                text = f"  working: {time.monotonic() - begun_s:.0f} s"
+                print(text, end="\r" if is_terminal else "\n", file=out, flush=True)
+            if is_terminal and text:
+                print(" " * len(text), end="\r", file=out, flush=True)
+
+    thread = threading.Thread(target=tick, daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
 
 
 def blocks_of(name_width: int, sizes: list[int]) -> list[list[int]]:

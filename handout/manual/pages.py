@@ -7,6 +7,7 @@ import re
 import sys
 from collections.abc import Callable, Iterable, Iterator
 
+from grading.support import terminal
 from handout import api, assignments, labs, owned, regions, texts, tree
 from handout.manual import commands, markdown, reference
 from handout.manual.markdown import Files
@@ -184,7 +185,8 @@ def main() -> int:
 
 def status_of(command: Callable[[], int]) -> int:
     try:
-        return command()
+        with terminal.working(sys.stderr):
+            return command()
     except (regions.MarkError, tree.Unusable, OSError) as problem:
         print(problem, file=sys.stderr)
         return 2

@@ -18,7 +18,7 @@ import urllib.parse
 from collections.abc import Iterator
 from pathlib import Path
 
-from grading.support import suites, workbench
+from grading.support import suites, terminal, workbench
 from handout import assignments, labs, leaks, owned, tree
 from handout.manual import gallery, headers, home, lectures, markdown, pages
 from handout.manual.markdown import Files
@@ -287,7 +287,7 @@ def main() -> int:
     ):
         if not publish(files | scenes, name, secrets, PLACE / directory):
             return 1
-        print(f"{PLACE / directory}/index.html: {name}")
+        print(f"{terminal.shown_path(PLACE / directory)}/index.html: {name}")
     return 0
 
 

@@ -1,5 +1,8 @@
 """Tests that what the grader prints reads well for any class."""
+import io
+import os
 import re
+import select
 import types
 import unicodedata
 from unittest import mock
@@ -84,3 +87,15 @@ def test_no_time_is_estimated_without_measurements():
 
     assert "min" not in line(1) + line(None, None, 1), "None: does not compile"
     assert "min left" in line(50, 50)
+
+
+def test_only_a_long_block_shows_that_it_works(monkeypatch):
+    out = io.StringIO()
+    with terminal.working(out):
+        pass
+    assert out.getvalue() == ""
+    monkeypatch.setattr(terminal, "PIPE_INTERVAL_S", 0.01)
+    reader, writer = os.pipe()
+    with open(reader) as lines, open(writer, "w") as pipe, terminal.working(pipe):
+        assert select.select([lines], [], [], 20)[0]
+        assert lines.readline().startswith("  working: ")

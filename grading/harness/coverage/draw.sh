@@ -111,10 +111,24 @@ table() { # INFO
         }' "$1"
 }
 
+# A path as the user needs it: see COURSE_TOP in running.mk.
+shown() { # PATH
+    case $1 in
+    /*) echo "$1" ;;
+    *) echo "${COURSE_TOP:-}$1" ;;
+    esac
+}
+
+# The command, with the settings that have selected the tests.
+selection() {
+    printf '%s' "make coverage${LAB:+ LAB=$LAB}${PART:+ PART=$PART}${T:+ T='$T'}"
+    printf '%s' "${WITHOUT:+ WITHOUT='$WITHOUT'}"
+}
+
 pages() { # INFO DIRECTORY TITLE
-    with_branches genhtml --title "make coverage${lab:+ LAB=$lab}$3" --legend \
+    with_branches genhtml --title "$(selection)$3" --legend \
         --prefix "$PWD" --output-directory "$2" "$1" >/dev/null
-    echo "$2/index.html"
+    shown "$2/index.html"
 }
 
 report() {
@@ -127,12 +141,12 @@ report() {
         table "$folder/own.info"
         pages "$folder/own.info" "$folder/html" ": your files"
         echo "$(unreached "$folder/own.info" | wc -l) lines of yours that no test" \
-            "reaches: at the top of $list"
+            "reaches: at the top of $(shown "$list")"
         printf '\nAll files, with the given ones:\n'
         all=$folder/html/all
     fi
     pages "$folder/lines.info" "$all" ""
-    echo "$(wc -l <"$list") lines that no test reaches: $list"
+    echo "$(wc -l <"$list") lines that no test reaches: $(shown "$list")"
 }
 
 # What lcov sums up for each group; fails if one is below its limits.
@@ -184,6 +198,7 @@ draw() { # STATUS
 
 folder=${2:-}
 lab=${3:-}
+LAB=${LAB:-$lab} # as it was typed, such as 3-raft
 case ${1:-} in
 draw) draw "${4:-0}" ;;
 *)

@@ -278,8 +278,8 @@ _Noreturn static void fail_with(struct recorder *r,
     if (report->verdict == LINEAR_NO_ORDER) {
         fputc('\n', out);
         linear_picture_text(out, &r->h, &e, PICTURE_COLUMNS);
-        fprintf(out, "\npicture: log/history.html, all operations: "
-                     "log/history");
+        fprintf(out, "\namong the logs: history, and its picture, "
+                     "history.html");
     }
     fclose(out);
     linear_explanation_release(&e);

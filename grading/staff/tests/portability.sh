@@ -107,6 +107,18 @@ END
         ! "$top/grading/harness/coverage/draw.sh" draw build 3
 }
 
+test_coverage_names_its_selection_and_a_path_from_the_lab() {
+    cd "$work" && mkdir -p lab1-a build/bin build/raw || return 1
+    echo 'int main(void) { return 0; }' >lab1-a/a.c
+    clang -fprofile-instr-generate -fcoverage-mapping -o build/bin/a lab1-a/a.c &&
+        LLVM_PROFILE_FILE=build/raw/a.profraw build/bin/a &&
+        COURSE_TOP=../ LAB=1-x PART=I T='<b> & c' \
+            "$top/grading/harness/coverage/draw.sh" draw build 1 >said &&
+        cd lab1-a &&
+        grep -F "make coverage LAB=1-x PART=I T='&lt;b&gt; &amp; c'" \
+            "$(grep 'index.html$' ../said)"
+}
+
 # The program has no branch, so lcov prints no figure for branches.
 test_coverage_holds_each_limit() {
     local limits=grading/harness/coverage/limits
@@ -153,13 +165,38 @@ echo "$*" >>"$0.calls"
 printf '%s:\n' "$@" | grep -vx libclang-rt-dev:
 echo '        500 file:/mirror jammy/main amd64 Packages'
 END
-    echo 'echo "apt-get $*"' | program apt-get
+    echo 'echo "apt-get $*" >>"$0.calls"' | program apt-get
     echo 'echo 0' | program id
-    PATH=$work/bin:$PATH "$top/grading/make/deps.sh" install staff >"$work/said"
-    cat "$work/said"
-    grep '^apt-get install.* libclang-common-14-dev' "$work/said" &&
-        ! grep '^apt-get install.* libclang-rt-dev' "$work/said" &&
+    PATH=$work/bin:$PATH "$top/grading/make/deps.sh" install staff
+    grep '^apt-get install.* libclang-common-14-dev' "$work/bin/apt-get.calls" &&
+        ! grep '^apt-get install.* libclang-rt-dev' "$work/bin/apt-get.calls" &&
         [ "$(wc -l <"$work/bin/apt-cache.calls")" -eq 1 ] # each can take seconds
+}
+
+test_installing_takes_one_line_unless_it_fails() {
+    local ensure=("$top/grading/make/deps.sh" ensure sanitizers)
+    program clang <<'END'
+if [ -e "$0.installed" ]; then exec /usr/bin/clang "$@"; else echo /nowhere; fi
+END
+    program apt-get <<'END'
+echo "the log of apt-get $1"
+[ -z "$BROKEN" ] && touch "${0%/*}/clang.installed"
+END
+    echo 'echo 0' | program id
+    export PATH=$work/bin:$PATH
+    ! BROKEN=1 "${ensure[@]}" >"$work/said" 2>&1 &&
+        grep -x 'the log of apt-get update' "$work/said" &&
+        "${ensure[@]}" >"$work/said" 2>&1 && cat "$work/said" &&
+        [ "$(sed 's/^installing .* done$/one line/' "$work/said")" = 'one line' ]
+}
+
+test_the_grader_asks_for_python() {
+    mkdir "$work/bare"
+    for name in awk dirname uname id; do
+        ln -s "$(command -v "$name")" "$work/bare"
+    done
+    PATH=$work/bare grading/grade doctor 2>"$work/said"
+    [ $? -eq 2 ] && grep '^Missing:.* python3 .* bubblewrap' "$work/said"
 }
 
 # Container images come without apt's lists, so apt knows only installed packages.
@@ -186,14 +223,13 @@ test_another_pkg_config_does_not_hide_packages() {
 
 # Only the system's pkg-config knows the installed packages; here it is hidden.
 test_a_foreign_pkg_config_counts_as_missing() {
-    echo 'echo "apt-get $*"' | program apt-get
+    echo 'echo "apt-get $*" >>"$0.calls"' | program apt-get
     echo 'echo 0' | program id
     echo 'exit 1' | program pkg-config
     # Since 0.12, bubblewrap mounts nothing on a symbolic link.
     bwrap --dev-bind / / --ro-bind /dev/null "$(realpath /usr/bin/pkg-config)" \
-        --setenv PATH "$work/bin:$PATH" "$top/grading/make/deps.sh" install student |
-        tee "$work/said"
-    grep '^apt-get install.* pkg-config' "$work/said"
+        --setenv PATH "$work/bin:$PATH" "$top/grading/make/deps.sh" install student
+    grep '^apt-get install.* pkg-config' "$work/bin/apt-get.calls"
 }
 
 test_incompatible_tools_are_named() {

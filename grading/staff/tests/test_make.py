@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from grading.grader.intake.lab_releases import Releases
-from grading.staff.tests.builders import copy_tree, run
+from grading.staff.tests.builders import copy_tree, on_terminal, run, screen_of
 from grading.support.errors import Rejected
 from handout import assignments, tree
 
@@ -113,6 +113,27 @@ def test_v_prints_commands_but_not_while_testing(tmp_path):
         (tmp_path / "lab0-echo/server.c").touch()
         said = run("make", *words, "LAB=0", "V=1", cwd=tmp_path).stdout
         assert "server.o" in said and ("-std=c17" in said) == prints
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("terminal", ["xterm", "dumb"])
+def test_a_build_leaves_no_line_on_a_terminal(tmp_path, terminal):
+    copy_tree(tmp_path, "0")
+    (tmp_path / "lab0-echo/server.c").touch()
+    output = on_terminal(tmp_path, "make", "build/debug/bin/lab0", TERM=terminal)
+    assert "server.o" in output and "\n" not in output
+
+
+@pytest.mark.slow
+def test_printed_paths_lead_from_a_labs_directory(tmp_path):
+    copy_tree(tmp_path, "0")
+    lab = tmp_path / "lab0-echo"
+    archive = run("make", "handout", cwd=lab).stdout.split(":")[0]
+    assert (lab / archive).is_file()
+    with (lab / "server.c").open("a") as source:
+        source.write("int broken = ;\n")
+    screen = "\n".join(screen_of(lab, "make", "build/debug/bin/lab0"))
+    assert (lab / re.search(r"(?m)^(\S+):\d+:\d+: error", screen)[1]).is_file()
 
 
 UNIT_TEST = """
