@@ -53,6 +53,7 @@ ASAN = f"{SHORT_STACKS} make asan CC=clang SEED=1 J=8"
 UBUNTU = "CC=grading/staff/systems/ubuntu-gcc 'FLAGS.release=-O2 -g1'"
 FORTIFIED = f"{UBUNTU} VARIANT=release"
 
+ONLY_SLOW = "'WITHOUT=$(filter-out $(SLOW_TESTS),$(TESTS))'"  # make expands it
 ONE_TEST = "LAB=0 'T=lab0: a call is answered' SEED=1"
 
 
@@ -71,7 +72,11 @@ def without_slow_grading(step: Step) -> Step:
 # Seeds are fixed, so that a failure is due to the change and not to chance.
 
 QUICK = [
-    Step("make test", 330, "make test SEED=1 WITHOUT=tools", tests=True),
+    # The README's two commands, word for word, so their seeds are not fixed.
+    Step("make test", 450, "make test-debian GOALS=test", tests=True),
+    Step("make demo", 150, "make test-debian GOALS=demo", tests=True),
+    Step("gcc", 80, "make objects all"),
+    Step("slow tests of grading/", 100, f"make test SEED=1 {ONLY_SLOW}", tests=True),
     *(
         Step(
             f"simulation, lab {lab}",
@@ -85,8 +90,7 @@ QUICK = [
     Step("bytecode", 5, "python3 -m compileall -q -x '/(tests|staff)/' grading"),
     Step("saved traces", 5, "make regressions"),
     Step("one dishonest case", 10, "make test-sandbox SOME=1/99", tests=True),
-    Step("make demo", 90, "make demo"),
-    Step("one crossing", 25, f"{CROSSING} --here"),  # in the demo's built trees
+    Step("one crossing", 50, f"{CROSSING} --here"),
     Step("benches run", 90, f"make bench BRIEF=1 {UBUNTU}", tests=True),
     Step(
         "simulation, as on Ubuntu",
@@ -174,6 +178,8 @@ PROCESS_TESTS = {
 # Those of the README. The guards depend on the processor; the night checks them.
 CLAIMS_OF_SPEED = "env BENCH_GUARDS=0 make bench"
 
+ON_DEBIAN_13 = "make test-debian SYSTEM=trixie 'GOALS=user:demo user:test'"
+
 # Labs 1 and 2 have the samples that test the grader itself, so they start first.
 OTHER_SAMPLES = [name for name in GRADED if name not in ("1", "2")]
 
@@ -210,6 +216,8 @@ SLOW = [
             "env 'PYTEST_ADDOPTS=-m long' make test-tools FULL=1",
             tests=True,
         ),
+        Step("README, Debian 13", 800, ON_DEBIAN_13, tests=True),
+        Step("crossing", 420, CROSSING),
         Step("updates", 500, f"make test-updates FROM={LAST_RELEASE}", tests=True),
         Step(
             "valgrind",
@@ -232,7 +240,6 @@ SLOW = [
             for lab, test in PROCESS_TESTS.items()
         ),
     ),
-    Step("crossing", 420, CROSSING),
     Step("seeded bugs", 750, "make bugs BRIEF=1", tests=True),
     Step("generated faults", 150, f"make sim T=generated N=500 SEED=1 {FORTIFIED}"),
     *for_open("faults", 15, "make sim T=generated N=100 SEED=1"),
@@ -309,6 +316,12 @@ EXPLORING = [
 OTHER_SYSTEMS = [
     Step("debian-12", 3600, "make test-debian SYSTEM=bookworm"),
     Step("debian-13", 3600, "make test-debian SYSTEM=trixie"),
+    Step(
+        "debian-13-staff",
+        3600,
+        "make test-debian SYSTEM=trixie"
+        " 'GOALS=test-samples test-browser coverage lint clang'",
+    ),
     *(
         Step(name, seconds, f"make system SYSTEM={name}")
         for name, seconds in (

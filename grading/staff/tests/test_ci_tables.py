@@ -1,6 +1,8 @@
 """Tests that the tables of steps leave no check out."""
+import re
 import shlex
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -14,7 +16,17 @@ def entry_point(command):
     return " ".join(words[:2]) if words[0] == "make" else words[0]
 
 
-IN_CI = {entry_point(step.command) for step in steps.CHANGE}
+ON_A_BARE_SYSTEM = {
+    f"make {goal}"
+    for step in steps.CHANGE
+    for goal in re.findall(r"make test-debian GOALS=(\w+)$", step.command)
+}
+IN_CI = {entry_point(step.command) for step in steps.CHANGE} | ON_A_BARE_SYSTEM
+
+
+def test_ci_types_the_readmes_first_commands_on_a_bare_system():
+    first = re.findall(r"(?m)^    (make [^#]*?) *#", Path("README.md").read_text())[:2]
+    assert set(first) == ON_A_BARE_SYSTEM
 
 
 def test_each_slow_check_has_a_form_in_ci():
