@@ -233,7 +233,7 @@ static const struct cluster_test tests[] = {
     TEST("1.3", 6, GRADED_SAFETY, "each term has one leader",
          each_term_has_one_leader,
          "While servers pause and are partitioned, no term has two leaders.",
-         .load = true),
+         .load = true, .is_long = true),
     TEST("1.5", 2, GRADED_PROGRESS, "an old leader returns",
          an_old_leader_returns,
          "A leader that was cut off resigns, and then follows the new one."),

@@ -180,6 +180,7 @@ void listing_write(FILE *out, size_t index, const char *suite,
     put_text(out, "marks", test->marks);
     fprintf(out, ", \"generated\": %d", test->generated);
     fprintf(out, ", \"load\": %d", test->load);
+    fprintf(out, ", \"long\": %d", test->is_long);
     fprintf(out, ", \"open\": %d", form_is_open());
     fprintf(out, ", \"faults\": %d, ", test->faults);
     struct rank rank = rank_make(program, test, index, CAUSE_OTHER);
@@ -216,6 +217,7 @@ bool listing_read(FILE *in, struct listing *l)
                      !setting_is_simulated(program),
             .generated = json_number(line, "generated") != 0,
             .load = json_number(line, "load") != 0,
+            .is_long = json_number(line, "long") != 0,
             .rank = row_rank(line),
             .repetitions = (int)json_number(line, "repetitions"),
             .is_open = json_number(line, "open") != 0,

@@ -65,13 +65,14 @@ enum finding row_finding(const char *row); // also for a row of a seed
 struct rank row_rank(const char *row);
 
 // A test as its program lists it for run-tests: `index`, `marks`,
-// `generated`, `load`, `open`, `faults` and `rank`, and then the first half of
-// its row.
+// `generated`, `load`, `long`, `open`, `faults` and `rank`, and then the first
+// half of its row.
 struct listing {
     size_t index;     // what UNIT_RUN takes
-    bool alone;       // nothing else may run beside it
+    bool alone;       // it starts only on an idle machine
     bool generated;   // see struct graded_test
     bool load;        // the same
+    bool is_long;     // the same
     struct rank rank; // with CAUSE_OTHER
     int repetitions;  // at least 1
     int faults;       // of a search scenario; otherwise 0

@@ -117,6 +117,7 @@ static int search_program(struct run *run, const char *program,
     const char *const argv[] = {program, NULL};
     const char *kept = run->deal.kept;
     struct job *job = job_new(run, program, NULL);
+    job->activity = "still searching";
     job_set(job, xasprintf("SIM_SEARCH=%s %d", faults, run->parallel));
     job_set(job, xasprintf("SIM_KEPT=%s", kept != NULL ? kept : ""));
     job_set(job, xasprintf("SIM_OUT=%s", rows != NULL ? rows : ""));

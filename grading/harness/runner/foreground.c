@@ -8,6 +8,7 @@
 #include "grading/harness/check/renamed.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/order.h"
+#include "grading/harness/runner/show.h"
 
 struct matches {
     size_t count;
@@ -66,10 +67,14 @@ struct test *foreground_pick(const struct run *run)
 static void await_end(struct job *job)
 {
     enum { POLL_MS = 100 };
-    while (process_interrupted() != SIGTERM && process_interrupted() != SIGHUP)
+    while (process_interrupted() != SIGTERM &&
+           process_interrupted() != SIGHUP) {
         if (process_wait(job->process, clock_now_ms() + POLL_MS, &job->end) ==
             ERR_OK)
             return;
+        if (job->activity != NULL)
+            show_now_and_then(job->activity);
+    }
     process_terminate(job->process);
     process_wait(job->process, CLOCK_NEVER, &job->end);
 }

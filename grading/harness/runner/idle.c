@@ -12,6 +12,7 @@
 enum {
     SPAN_MS = 100,
     IDLE_PERCENT = 20,
+    CALM_PERCENT = 90,
     LINE_BYTES = 256,
     // proc(5): user, nice, system, idle, iowait, irq, softirq, steal.
     COLUMNS = 8,
@@ -91,9 +92,11 @@ void idle_update(struct idle *idle, const char *line)
         if (column == IDLE_COLUMN)
             idle_ticks = count;
     }
-    bool has_time = idle->ticks > 0 && ticks > idle->ticks &&
-                    100 * (idle_ticks - idle->idle_ticks) >=
-                        IDLE_PERCENT * (ticks - idle->ticks);
+    uint64_t percent = 0;
+    if (idle->ticks > 0 && ticks > idle->ticks)
+        percent = 100 * (idle_ticks - idle->idle_ticks) / (ticks - idle->ticks);
+    idle->is_calm = percent >= CALM_PERCENT;
+    bool has_time = percent >= IDLE_PERCENT;
     if (has_time && idle->extra < idle->most)
         idle->extra++;
     if (!has_time && idle->extra > 0)
@@ -102,12 +105,28 @@ void idle_update(struct idle *idle, const char *line)
     idle->idle_ticks = idle_ticks;
 }
 
-int idle_extra(struct idle *idle)
+static void read_if_due(struct idle *idle)
 {
     if (idle->most > 0 && clock_now_ms() - idle->read_ms >= SPAN_MS) {
         char line[LINE_BYTES];
         idle_update(idle, first_line("/proc/stat", line));
         idle->read_ms = clock_now_ms();
     }
+}
+
+int idle_extra(struct idle *idle)
+{
+    read_if_due(idle);
     return idle->extra;
+}
+
+int idle_limit_tests(struct idle *idle, int running)
+{
+    read_if_due(idle);
+    if (running > 0 && (!idle->is_calm || running > idle->most))
+        return running;
+    // The next reading must cover only the time after this test has started.
+    *idle = (struct idle){.most = idle->most};
+    read_if_due(idle);
+    return running + 1;
 }

@@ -5,6 +5,8 @@
 
 #include "grading/harness/check/setting.h"
 
+enum { LONG_S = 10 }; // expected of a long test, until it has been timed here
+
 // --- Worlds and twins --------------------------------------------------------
 
 static bool is_followed_by(const char *text, const char *begin, const char *end)
@@ -129,6 +131,9 @@ void order_update(struct run *run)
     for (; run->ordered < run->test_count; run->ordered++) {
         struct test *test = run->tests[run->ordered];
         test->world = world_of(run, test->program);
+        bool is_long = test->about.is_long || test->about.generated;
+        if (is_long && test->world == TEST_REAL_TIME)
+            test->expected_s = LONG_S;
     }
     for (size_t i = 0; i < run->test_count; i++)
         if (run->tests[i]->world == TEST_REAL_TIME)

@@ -145,15 +145,22 @@ static void start_jobs(struct run *run, int allowed,
     }
 }
 
+static int jobs_allowed(const struct run *run, int parallel, struct idle *idle)
+{
+    if (parallel == POOL_LIMITS)
+        return idle_limit_tests(idle, (int)run->job_count);
+    return parallel + idle_extra(idle);
+}
+
 void pool_run(struct run *run, int parallel, int extra,
               struct job *(*next)(struct run *run),
               void (*done)(struct run *run, struct job *job),
               void (*tick)(struct run *run))
 {
-    run->jobs = xcalloc((size_t)(parallel + extra), sizeof run->jobs[0]);
+    run->jobs = xcalloc((size_t)(parallel + extra) + 1, sizeof run->jobs[0]);
     struct idle idle = {.most = extra};
     while (process_interrupted() == 0 && !run->build.has_failed) {
-        start_jobs(run, parallel + idle_extra(&idle), next, done);
+        start_jobs(run, jobs_allowed(run, parallel, &idle), next, done);
         if (run->job_count == 0 && !build_is_running(run))
             break;
         tick(run);

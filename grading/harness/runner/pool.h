@@ -4,6 +4,8 @@
 
 #include "grading/harness/runner/run.h"
 
+enum { POOL_LIMITS = 0 };
+
 // Call first, once: from here on Ctrl-C ends the pool, not the program.
 void pool_prepare(void);
 
@@ -12,7 +14,8 @@ void pool_prepare(void);
 // a job or the build runs. Returns when none does, or at once if we are
 // interrupted or the build fails: then nothing runs any more. Meanwhile it
 // calls tick(run), many times a second.
-// Up to `extra` more run while processors are idle (idle.h).
+// Up to `extra` more run while processors are idle (idle.h). If `parallel` is
+// POOL_LIMITS, one job runs, and the extra ones need a calm machine.
 void pool_run(struct run *run, int parallel, int extra,
               struct job *(*next)(struct run *run),
               void (*done)(struct run *run, struct job *job),

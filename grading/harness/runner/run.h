@@ -39,7 +39,7 @@ struct test {
     enum test_world world;   // order_update sets these two
     const struct test *twin; // the same test in the simulation; or NULL
     bool failed_last_time;
-    double expected_s; // of a repetition, from earlier runs; 0: unknown
+    double expected_s; // of a repetition, mostly from earlier runs; or 0
     bool is_not_run;   // since the simulation has hung
     int started;       // repetitions
     int ended;         // the same, or seeds
@@ -74,9 +74,10 @@ struct job {
     uint64_t count;                   // of seeds, which stand a round apart
     char *settings[SETTINGS_MAX + 1]; // owned: "NAME=value", NULL at the end
     const char *folder;               // its TMPDIR
-    char *output; // owned paths: what it prints to; NULL: where we do,
-    char *result; // what it reports to,
-    char *list;   // and its list, if it lists
+    char *output;         // owned paths: what it prints to; NULL: where we do,
+    char *result;         // what it reports to,
+    char *list;           // and its list, if it lists
+    const char *activity; // in the foreground, shown now and then; or NULL
     struct process *process;
     int64_t start_ms;
     int64_t took_ms;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/order.h"
@@ -19,6 +20,9 @@ enum {
     NAME_MAX_COLUMNS = 60,
     GAP = 2,
     OUTPUT_MAX = 64 << 10, // bytes that are shown of what a test printed
+    SILENCE_MS = 20000,    // after which a pipe gets the line of progress
+    BUILD_COLUMNS = 39,    // of the build's line of progress: rules.mk
+    COUNT_COLUMNS = 20,    // of the text beside it
     // On a quiet terminal:
     BLOCK_ROWS = 17, // 20 with the title, the count of tests and make's error
     LISTED_MAX = 12, // a run of so few tests names those that pass
@@ -213,11 +217,25 @@ void show_program_end(const struct job *job, const char *complaint)
 
 // --- the line at the bottom ---
 
+static int64_t printed_ms; // 0: nothing has been printed yet
+
+void show_now_and_then(const char *text)
+{
+    if (printed_ms == 0)
+        printed_ms = clock_now_ms();
+    if (clock_now_ms() - printed_ms < SILENCE_MS)
+        return;
+    printf("%s\n", text);
+    printed_ms = clock_now_ms();
+}
+
 void show_progress(const char *text)
 {
     int columns = screen_columns();
-    if (columns == 0)
+    if (columns == 0) {
+        show_now_and_then(text);
         return;
+    }
     // One column is left free: a full line would scroll.
     printf("\r%.*s\033[K", columns - 1, text);
     fflush(stdout);
@@ -244,8 +262,17 @@ void show_status(const struct run *run)
     free(text);
 }
 
+void show_beside_build(const struct run *run)
+{
+    if (run->passed == 0 || screen_columns() < BUILD_COLUMNS + COUNT_COLUMNS)
+        return;
+    printf("\r\033[%dC%d passed so far\r", BUILD_COLUMNS, run->passed);
+    fflush(stdout);
+}
+
 void show_no_status(void)
 {
+    printed_ms = clock_now_ms();
     if (screen_columns() > 0)
         printf("\r\033[K");
 }

@@ -32,10 +32,17 @@ void show_early_to_do(const struct test *test);
 // A program that ran as a whole, or did not do what it should (`complaint`).
 void show_program_end(const struct job *job, const char *complaint);
 
-// The line at the bottom: any text, or the tests that run. Only on a terminal.
+// Prints a line if 20 seconds have passed since the last one, or since the last
+// call of show_no_status, which comes before each result.
+void show_now_and_then(const char *text);
+
+// The line at the bottom: any text, or the tests that run. A pipe gets it only
+// now and then.
 void show_progress(const char *text);
 void show_status(const struct run *run);
 void show_no_status(void);
+// The build has a line of progress of its own, to which this adds the count.
+void show_beside_build(const struct run *run);
 
 // Prints " with T='a name' and PART='2b'", as far as these are set.
 void show_selection(void);

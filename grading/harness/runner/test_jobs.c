@@ -197,8 +197,11 @@ static void tick(struct run *run)
     for (size_t i = 0; i < run->job_count; i++)
         look_for_report(run, run->jobs[i]);
     early_tell(run);
-    // The build has a line of progress of its own.
-    if (!run->stop && !build_is_running(run) && !run_is_listing(run))
+    if (run->stop)
+        return;
+    if (build_is_running(run))
+        show_beside_build(run);
+    else if (!run_is_listing(run))
         show_status(run);
 }
 
@@ -214,7 +217,7 @@ void test_jobs_pool(struct run *run, struct job *(*beside)(struct run *run),
     if (go_on(run))
         pool_run(run, run->parallel, extra_tests(run), beside, done, tick);
     if (go_on(run))
-        pool_run(run, 1, 0, alone, done, tick);
+        pool_run(run, POOL_LIMITS, extra_tests(run), alone, done, tick);
 }
 
 // Takes in new lists, once no further one is being made.

@@ -14,9 +14,9 @@ void test_jobs_list(struct run *run, int parallel);
 
 // Runs all repetitions of run->tests, in the order of order.h, and lists the
 // programs of run->build as they become ready. Tests that measure a limit come
-// last, one at a time. If failures are held back (run->holds_failures), a test
-// whose simulated twin has hung is not run. Returns early after Ctrl-C, or if
-// the build fails.
+// last, and overlap only on a calm machine (idle.h). If failures are held back
+// (run->holds_failures), a test whose simulated twin has hung is not run.
+// Returns early after Ctrl-C, or if the build fails.
 void test_jobs_run(struct run *run);
 
 // A job that runs one repetition of a test, with this seed.

@@ -61,6 +61,8 @@ def demo() -> int:
         f"{PLACE}/demo",
         "--out",
         OUT,
+        "--release",  # or all earlier releases would be exported, to guess it
+        "checkout",
         "--memory",
         "none",
         "--search",
@@ -75,7 +77,7 @@ def demo() -> int:
     failed = failed or int(not show_violation())
     print(
         "\nLeft out: the memory check, the search and the published seeds.\n"
-        f"Open the student's report: {OUT}/pages/{STUDENT}.html"
+        f"Open the student's report: {terminal.shown_path(OUT)}/pages/{STUDENT}.html"
     )
     return 1 if failed else 0
 

@@ -1,6 +1,7 @@
 // idle_test.c - which tests may run beside others, and how many.
 #include <check.h>
 #include <sched.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -30,6 +31,31 @@ START_TEST(extra_tests_follow_idle_time)
         ck_assert_msg(idle.extra == steps[i].extra, "%d extra after line %zu",
                       idle.extra, i);
     }
+}
+END_TEST
+
+// Returns how many may run after 100 ticks, of which so many were idle.
+static int limit_tests_after(int idle_ticks, int running, struct idle *idle)
+{
+    char line[64];
+    snprintf(line, sizeof line, "cpu  %d 0 0 %d 0 0 0 0", 100 - idle_ticks,
+             900 + idle_ticks);
+    *idle = (struct idle){.most = 2, .read_ms = INT64_MAX}; // it reads no file
+    idle_update(idle, "cpu  0 0 0 900 0 0 0 0");
+    idle_update(idle, line);
+    return idle_limit_tests(idle, running);
+}
+
+START_TEST(limits_overlap_only_on_a_calm_machine)
+{
+    struct idle idle;
+    ck_assert_int_eq(limit_tests_after(0, 0, &idle), 1);
+    ck_assert_int_eq(limit_tests_after(89, 1, &idle), 1);
+    ck_assert_int_eq(limit_tests_after(100, 3, &idle), 3); // 2 are extra
+    ck_assert_int_eq(limit_tests_after(90, 1, &idle), 2);
+    idle.read_ms = INT64_MAX;
+    ck_assert_msg(idle_limit_tests(&idle, 2) == 2,
+                  "one reading has let two tests start");
 }
 END_TEST
 
@@ -80,6 +106,8 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"runner", "more tests start only while processors are idle",
          extra_tests_follow_idle_time, 0},
+        {"runner", "tests of limits overlap only on a calm machine",
+         limits_overlap_only_on_a_calm_machine, 0},
         {"runner", "processors outside of the affinity mask do not count",
          other_processors_do_not_count, 0},
         {"runner", "the quota of an enclosing cgroup counts",

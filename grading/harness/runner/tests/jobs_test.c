@@ -259,7 +259,7 @@ END_TEST
 START_TEST(limits_are_measured_alone)
 {
     char text[OUTPUT_MAX];
-    const char *const words[] = {"-j", "3-6", NULL};
+    const char *const words[] = {"-j", "3", NULL}; // a range lets them overlap
     ck_assert_msg(run_victims("limits", words, NULL, text) == 0, "%s", text);
     assert_last_line(text, "\n3 passed, 0 failed\n");
 }

@@ -92,7 +92,8 @@ static int lab_main(int argc, char **argv)
                                        ENTRY("a", "one", .points = 1)};
     const struct graded_test program[] = {ENTRY("a", "typed", .points = 0)};
     const struct graded_test cluster[] = {
-        ENTRY("b", "later", .points = points),
+        ENTRY("b", "later", .points = points,
+              .is_long = setting("LATER_IS_LONG") != NULL),
         ENTRY("a", "crowd", .points = points, .load = true),
         ENTRY("a", "script", .points = points),
     };
@@ -200,19 +201,45 @@ START_TEST(failures_go_first_until_one_fails)
 END_TEST
 
 // In the usual order, the two held tests would take both places.
-START_TEST(a_long_test_does_not_start_last)
+static void expect_later_to_start(const char *variable)
 {
-    char *times = in_tmp("times");
-    append(times, "1 1 nodes: script\n1 1 nodes: crowd\n1 9 nodes: later");
-    free(times);
+    char *words = xasprintf("%s LAB_TIME_SCALE=1 "
+                            "HELD='nodes: script,nodes: crowd' "
+                            "\"$RUN\" -j 2 -e times ./cluster_test",
+                            variable);
     struct terminal t;
-    start_on_terminal(&t, "LAB_TIME_SCALE=1 HELD='nodes: script,nodes: crowd' "
-                          "\"$RUN\" -j 2 -e times ./cluster_test");
+    start_on_terminal(&t, words);
     char text[OUTPUT_MAX];
     await_text("started", "nodes: later", text);
     release_held();
     ck_assert_int_eq(terminal_end(&t), 0);
     terminal_release(&t);
+    free(words);
+}
+
+START_TEST(a_long_test_does_not_start_last)
+{
+    char *times = in_tmp("times");
+    append(times, "1 1 nodes: script\n1 1 nodes: crowd\n1 9 nodes: later");
+    free(times);
+    expect_later_to_start("");
+}
+END_TEST
+
+START_TEST(a_declared_long_test_needs_no_earlier_run)
+{
+    expect_later_to_start("LATER_IS_LONG=1");
+}
+END_TEST
+
+START_TEST(a_pipe_gets_a_line_while_a_test_runs_long)
+{
+    ck_assert_int_eq(
+        run_piped(
+            "LAB_TIME_SCALE=9 HELD='core: one' sh -c '\"$0\" ./core_test & "
+            "until grep -q \"^0 of 2 done; one$\" output; do sleep 0.1; "
+            "done; touch go; wait $!' \"$RUN\""),
+        0);
 }
 END_TEST
 
@@ -417,6 +444,10 @@ int main(int argc, char **argv)
          failures_go_first_until_one_fails, 0},
         {"runner", "a long test does not start last",
          a_long_test_does_not_start_last, 0},
+        {"runner", "a test that is declared long starts early in a first run",
+         a_declared_long_test_needs_no_earlier_run, 0},
+        {"runner", "a pipe gets a line of progress while a test runs long",
+         a_pipe_gets_a_line_while_a_test_runs_long, 40},
         {"runner", "a test starts when its program is ready",
          a_test_starts_when_its_program_is_ready, 0},
         {"runner", "a failed build has no result", a_failed_build_has_no_result,
