@@ -10,6 +10,7 @@ quote = '$(subst ','\'',$(1))'
 ask    = $(call assign,$(shell $(1)))
 assign = $(if $(filter 0,$(.SHELLSTATUS)),$(foreach word,$(1),$(eval $(word))),$(error $(1)))
 
+LETTERS := $(firstword -$(MAKEFLAGS)) # the options of one letter, such as -kn
 MAKEFLAGS += --no-builtin-rules --no-print-directory
 ifeq ($(MAKELEVEL),0)
 MAKEFLAGS += -j$(shell nproc)
@@ -25,7 +26,7 @@ include grading/make/needs.mk
 # `all` cannot be made while `clean` runs. Files below build/ are made at the same time.
 SEVERAL_GOALS := $(and $(COMMANDS),$(word 2,$(GOALS_NOW)))
 ifdef SEVERAL_GOALS
-KEEPS_GOING := $(findstring k,$(firstword -$(MAKEFLAGS)))
+KEEPS_GOING := $(findstring k,$(LETTERS))
 .PHONY: in-order $(MAKECMDGOALS)
 $(sort $(MAKECMDGOALS)): in-order
 	@:

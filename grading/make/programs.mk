@@ -113,6 +113,8 @@ TESTS    :=
 PLOTS    :=
 FUZZERS  :=
 SESSIONS :=
+# The programs of grading/ that a plain `make test` leaves to CI.
+SLOW_TESTS :=
 # The sources of the tests that are also simulated, and of those that are only simulated.
 SIM_TESTS := lab%cluster_test.c
 SIM_ONLY  := lab%search_cluster_test.c
