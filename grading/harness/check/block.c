@@ -18,6 +18,7 @@
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/screen.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/check/source.h"
 #include "grading/harness/check/term.h"
 #include "grading/harness/check/tool_report.h"
 
@@ -155,14 +156,6 @@ static bool has_crashed_node(const struct block *b)
     return b->trial->cause == CAUSE_CRASH && block_has_file(b, ".", "lead");
 }
 
-// What leads to a path of the tree from where make was typed: see running.mk.
-static const char *way_to(const char *path)
-{
-    const char *top = setting("COURSE_TOP");
-    return top != NULL && path[0] != '/' && strchr(path, '/') != NULL ? top
-                                                                      : "";
-}
-
 // The message's first line, and the place of the check; owned.
 static char *verdict_of(const struct block *b)
 {
@@ -171,7 +164,8 @@ static char *verdict_of(const struct block *b)
     const char *where = t->where != NULL ? t->where : "";
     if (b->rows == 0 && t->where != NULL)
         return xasprintf("%.*s\nat %s%s%s", size, t->message,
-                         t->behind ? "or after " : "", way_to(where), where);
+                         t->behind ? "or after " : "", source_prefix(where),
+                         where);
     if (b->rows > 0 && size > VERDICT_BYTES)
         return xasprintf("%.*s ... %.*s", VERDICT_BYTES / 2, t->message,
                          VERDICT_BYTES / 2,
@@ -396,7 +390,7 @@ static char *keep_section(const struct block *b, const char *section)
         fclose(file);
     }
     rule[strcspn(rule, "\n")] = '\0';
-    char *path = xasprintf("%s%s", way_to(rule), rule);
+    char *path = xasprintf("%s%s", source_prefix(rule), rule);
     free(rule);
     return path;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/setting.h"
 
 enum {
     LINES_AROUND = 1, // source lines shown around the first frame
@@ -130,9 +131,17 @@ bool source_is_in_lab(const struct source_stack *s)
 
 // --- Printing ---------------------------------------------------------------
 
+const char *source_prefix(const char *path)
+{
+    const char *top = setting("COURSE_TOP");
+    bool is_in_tree = path[0] != '/' && path[0] != '.' && strchr(path, '/');
+    return top != NULL && is_in_tree ? top : "";
+}
+
 char *source_place(const struct symbol *at)
 {
-    return xasprintf("%s:%d (%s)", at->file, at->line, at->function);
+    return xasprintf("%s%s:%d (%s)", source_prefix(at->file), at->file,
+                     at->line, at->function);
 }
 
 // Returns the indentation that the lines `first` to `last` have in common.

@@ -48,6 +48,10 @@ void source_mark(struct source_stack *s);
 // Whether a frame is in a lab's code, not counting tests.
 bool source_is_in_lab(const struct source_stack *s);
 
+// Returns what to print before a path of the tree, so that the path exists from
+// where make was typed: COURSE_TOP in running.mk.
+const char *source_prefix(const char *path);
+
 // "lab5-causal/server.c:88 (pull)"; owned.
 char *source_place(const struct symbol *at);
 

@@ -120,6 +120,7 @@ shown() { # PATH
 }
 
 # The command, with the settings that have selected the tests.
+# shellcheck disable=SC2016 # the single quotes are printed
 selection() {
     printf '%s' "make coverage${LAB:+ LAB=$LAB}${PART:+ PART=$PART}${T:+ T='$T'}"
     printf '%s' "${WITHOUT:+ WITHOUT='$WITHOUT'}"

@@ -130,8 +130,14 @@ def test_printed_paths_lead_from_a_labs_directory(tmp_path):
     lab = tmp_path / "lab0-echo"
     archive = run("make", "handout", cwd=lab).stdout.split(":")[0]
     assert (lab / archive).is_file()
-    with (lab / "server.c").open("a") as source:
-        source.write("int broken = ;\n")
+    server = lab / "server.c"
+    start = re.search(r"(?ms)^static \w+ echo_say\(.*?^\{", server.read_text())[0]
+    server.write_text(server.read_text().replace(start, f"{start} __builtin_trap();"))
+    said = run("make", "test", "T=lab0 sim: a call is answered", cwd=lab).stdout
+    paths = re.findall(r"(\S+/\S+(?:\.c(?=:\d)|page\.html))", said)
+    assert "../lab0-echo/server.c" in paths, said
+    assert [path for path in paths if not (lab / path).exists()] == []
+    server.write_text(f"{server.read_text()}int broken = ;\n")
     screen = "\n".join(screen_of(lab, "make", "build/debug/bin/lab0"))
     assert (lab / re.search(r"(?m)^(\S+):\d+:\d+: error", screen)[1]).is_file()
 
