@@ -6,7 +6,8 @@ The labs run first, with the machine to themselves. Then the C tests of grading/
 pytest run side by side. Each suite runs even if another has failed. ROWS is the file
 to which the runner writes its results.
 
-Exit status: 0; 1, a suite has failed, or ran no test; 130, Ctrl-C.
+Exit status: 0; 1, a suite has failed, or ran no test; 2, a setting is invalid, or the
+labs do not build; 130, Ctrl-C.
 """
 import collections
 import contextlib
@@ -20,6 +21,7 @@ from xml.etree import ElementTree
 
 from grading.support import findings, record, suites, terminal
 
+NO_RESULT = 2  # the exit status of a runner that could not test
 LABS = "the labs and common/"
 HARNESS = "the harness and the checker"
 GRADER = "the grading script"
@@ -92,12 +94,12 @@ def quick_files() -> list[str]:
     ]
 
 
-def run_programs(programs: str, runner: list[str], rows: str) -> Count:
+def run_programs(programs: str, runner: list[str], rows: str) -> int:
+    """Returns the runner's exit status."""
     Path(rows).unlink(missing_ok=True)
     command = ["grading/make/choose", "run", "test", programs, *runner, "-o", rows]
     with started(command) as process:
-        status = process.wait()
-    return count_rows(rows).given(status)
+        return process.wait()
 
 
 def run_tools(programs: str, runner: list[str], rows: str) -> dict[str, Count]:
@@ -111,7 +113,8 @@ def run_tools(programs: str, runner: list[str], rows: str) -> dict[str, Count]:
             [*pytest, f"--junitxml={junit}", *quick_files()], output
         ) as process:
             print(f"\n== {HARNESS}: quick tests", flush=True)
-            counts[HARNESS] = run_programs(programs, runner, str(own_rows))
+            status = run_programs(programs, runner, str(own_rows))
+            counts[HARNESS] = count_rows(str(own_rows)).given(status)
             print(f"\n== {GRADER}: quick tests", flush=True)
             with terminal.working(sys.stdout):
                 status = process.wait()
@@ -129,7 +132,10 @@ def run_tools(programs: str, runner: list[str], rows: str) -> dict[str, Count]:
 
 def run_all(rows: str, labs: str, tools: str, runner: list[str]) -> int:
     print(f"== {LABS}", flush=True)
-    counts = {LABS: run_programs(labs, runner, rows)}
+    status = run_programs(labs, runner, rows)
+    if status == NO_RESULT:  # its message must stay at the end of the screen
+        return status
+    counts = {LABS: count_rows(rows).given(status)}
     counts |= run_tools(tools, runner, rows)
     print("\n== all suites; .ci/run adds the slow tests")
     for name, count in counts.items():

@@ -17,7 +17,7 @@ for program in $3; do
     echo "$program" >>started
     case $program in
     broken) exit 2 ;;
-    endless) echo $$ >meet && exec sleep 60 ;;
+    endless) : >meet && exec sleep 60 ;;
     esac
     echo '{"program": "p", "suite": "s", "name": "'"${program%:*}"'",' \
         '"finding": "'"${program#*:}"'"}' >>"$rows"
@@ -68,7 +68,7 @@ def start(tree, labs, tools, python_passes=True):
     (
         ("a:passed a:passed b:passed", "c:passed", True, "4 passed, 0 failed"),
         ("a:passed a:crashed b:passed", "c:passed", True, "3 passed, 1 failed"),
-        ("broken", "c:passed", True, "2 passed, 1 failed"),
+        ("a:passed", "broken", True, "2 passed, 1 failed"),
         ("a:passed", "", True, "2 passed, 1 failed"),
         ("a:passed", "c:crashed", False, "1 passed, 2 failed"),
     ),
@@ -85,15 +85,21 @@ def test_each_suite_runs_and_counts(tmp_path, labs, tools, python_passes, count)
     assert len(list(record.rows(tmp_path / "rows"))) == (labs + tools).count(":")
 
 
+def test_a_compile_error_in_a_lab_ends_the_run(tmp_path):
+    with start(tmp_path, "broken", "c:passed") as process:
+        process.communicate()
+    assert process.returncode == 2
+    assert (tmp_path / "started").read_text() == "broken\n"
+
+
 @pytest.mark.slow
 def test_an_interrupt_ends_all_suites_and_leaves_no_file(tmp_path):
     os.mkfifo(tmp_path / "meet")
     with start(tmp_path, "a:passed", "endless") as process:
-        runner = int((tmp_path / "meet").read_text())
+        (tmp_path / "meet").read_text()
         process.send_signal(signal.SIGINT)
-        said = process.communicate()[0]
+        said = process.communicate(timeout=30)[0]  # the runner has this pipe too
     assert process.returncode == 130 and "all suites" not in said
-    assert not os.path.exists(f"/proc/{runner}")
     assert not list(tmp_path.glob("tools-*"))
 
 
