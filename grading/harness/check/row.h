@@ -69,7 +69,7 @@ struct rank row_rank(const char *row);
 // half of its row.
 struct listing {
     size_t index;     // what UNIT_RUN takes
-    bool alone;       // it starts only on an idle machine
+    bool alone;       // it runs only beside others of its kind that wait
     bool generated;   // see struct graded_test
     bool load;        // the same
     bool is_long;     // the same
