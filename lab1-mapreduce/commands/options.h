@@ -6,9 +6,10 @@
 #include <stdint.h>
 
 #include "common/program/program.h"
+#include "lab1-mapreduce/engine/output.h"
 
 enum {
-    REDUCES_MAX = 1000,
+    REDUCES_MAX = OUTPUT_PARTS_MAX,
     REDUCES_DEFAULT = 8,
     WORKERS_MAX = 64,
     WORKERS_DEFAULT = 4,

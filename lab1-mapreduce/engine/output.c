@@ -61,15 +61,30 @@ static char *make_outer(const char *path, bool *made)
     return NULL;
 }
 
+// Creates OUT/_temporary. If that fails, OUT may belong to another job, so only
+// an empty OUT of our own is removed.
+static char *claim(const struct output *out)
+{
+    char *outer = outer_temporary(out);
+    int err = folder_make(outer);
+    char *why = NULL;
+    if (err == ERR_EXISTS)
+        why = xasprintf("another job writes to %s", out->path);
+    else if (err != ERR_OK)
+        why = xasprintf("cannot make folder %s: %s", outer, err_text(err));
+    if (why != NULL && out->made)
+        folder_remove_empty(out->path);
+    free(outer);
+    return why;
+}
+
 static char *make_temporary(struct output *out)
 {
     char *outer = outer_temporary(out);
     uint64_t seed = random_seed(); // with LAB_SEED, the same in each job
     out->job = random_mix(seed, (uint64_t)clock_now_ms());
     out->temporary = xasprintf("%s/%016" PRIx64, outer, out->job);
-    int err = folder_make(outer);
-    if (err == ERR_OK)
-        err = folder_make(out->temporary);
+    int err = folder_make(out->temporary);
     free(outer);
     if (err == ERR_OK)
         return NULL;
@@ -87,6 +102,11 @@ char *output_make(const char *path, struct output *out)
         .path = folder_absolute(NULL, path),
         .made = made,
     };
+    why = claim(out);
+    if (why != NULL) {
+        release(out);
+        return why;
+    }
     why = make_temporary(out);
     if (why != NULL)
         output_drop(out, 0);

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum { OUTPUT_PARTS_MAX = 1000 };
+
 struct output {
     char *path;      // OUT, absolute
     char *temporary; // OUT/_temporary/JOB
@@ -19,7 +21,8 @@ struct output {
 };
 
 // Makes the folders. NULL and *out, which must get output_keep or output_drop;
-// or why not (owned): OUT is there and not empty, say.
+// or why not (owned): OUT is there and not empty, say. Of two jobs that start
+// together, the one that creates OUT/_temporary owns OUT.
 char *output_make(const char *path, struct output *out);
 
 // The job is done: removes the temporary files. NULL, or why not.
@@ -38,7 +41,7 @@ char *output_draft(const char *temporary, const char *what, uint32_t task,
                    const char *label);
 
 // Writes the lines of all parts in OUT to stdout, in the order of their keys.
-// NULL, or why not (owned).
+// NULL, or why not (owned). A part is missing if a later one exists.
 char *output_merge(const char *out);
 
 #endif

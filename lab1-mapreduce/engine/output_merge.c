@@ -61,6 +61,18 @@ static char *cannot_write(void)
                      err_text(err_from_errno(errno)));
 }
 
+static bool has_later_part(const char *out, size_t after)
+{
+    bool has = false;
+    for (size_t i = after + 1; i < OUTPUT_PARTS_MAX && !has; i++) {
+        char *path = output_part(out, (uint32_t)i);
+        uint64_t size = 0;
+        has = input_size(path, &size) != ERR_NOT_FOUND;
+        free(path);
+    }
+    return has;
+}
+
 // Opens part after part until there is none.
 static char *open_parts(const char *out, struct parts *parts)
 {
@@ -77,7 +89,7 @@ static char *open_parts(const char *out, struct parts *parts)
             parts->count++;
         }
         free(path);
-        if (err == ERR_NOT_FOUND && i > 0)
+        if (err == ERR_NOT_FOUND && i > 0 && !has_later_part(out, i))
             return NULL;
         if (err != ERR_OK)
             return cannot_read(out, i, err);

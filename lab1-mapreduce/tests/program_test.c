@@ -1,6 +1,7 @@
 // The program as people use it: commands, outputs, errors, exit statuses.
 #include <grp.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,9 +12,11 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/random.h"
+#include "common/runtime/thread.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/shell.h"
 #include "grading/harness/check/unit.h"
+#include "lab1-mapreduce/engine/output.h"
 #include "lab1-mapreduce/tests/files.h"
 #include "lab1-mapreduce/tests/shell.h"
 
@@ -409,6 +412,56 @@ START_TEST(lost_output_is_reported)
 }
 END_TEST
 
+START_TEST(missing_part_is_reported)
+{
+    shell_begin("mr");
+    ck_assert_int_eq(shell_run("mkdir a && echo x >a/part-00000 && "
+                               "echo y >a/part-00003 && mr merge a"),
+                     FAILED);
+    shell_expect_complaint("cannot read a/part-00001: not found");
+}
+END_TEST
+
+struct rival {
+    struct output output;
+    char *why; // of its refusal
+    atomic_int *ready;
+};
+
+static void start_with_rival(void *arg)
+{
+    struct rival *r = arg;
+    ++*r->ready;
+    while (*r->ready < 2) // ends: when the other thread has started
+        thread_yield();
+    r->why = output_make("out", &r->output);
+}
+
+START_TEST(refused_job_leaves_the_other_alone)
+{
+    enum { ROUNDS = 200 };
+    shell_begin("mr");
+    for (int round = 0; round < ROUNDS; round++) {
+        atomic_int ready = 0;
+        struct rival a = {.ready = &ready};
+        struct rival b = {.ready = &ready};
+        struct thread *thread = NULL;
+        ck_assert_int_eq(thread_start("rival", start_with_rival, &a, &thread),
+                         0);
+        start_with_rival(&b);
+        thread_join(thread);
+        ck_assert((a.why == NULL) != (b.why == NULL));
+        struct output *winner = a.why == NULL ? &a.output : &b.output;
+        ck_assert_msg(access(winner->temporary, F_OK) == 0,
+                      "the refused job has removed the other's files");
+        output_drop(winner, 0);
+        rmdir("out"); // the refused job may have created it
+        free(a.why);
+        free(b.why);
+    }
+}
+END_TEST
+
 START_TEST(missing_cluster_is_reported)
 {
     shell_begin("mr");
@@ -533,6 +586,9 @@ int main(int argc, char **argv)
          bad_output_folder_is_reported, 0},
         {"II", "a full disk is reported", full_disk_is_reported, 20},
         {"II", "lost output is reported", lost_output_is_reported, 0},
+        {"II", "mr merge reports a missing part", missing_part_is_reported, 0},
+        {"II", "a refused job leaves the running one alone",
+         refused_job_leaves_the_other_alone, 30},
         {"II", "a missing cluster or master is reported",
          missing_cluster_is_reported, 0},
         {"II", "a TMPDIR that is not there is named",
