@@ -313,6 +313,15 @@ static const struct count_life *life_of_bob(void)
     return &life;
 }
 
+static void await_bob_held(void)
+{
+    int64_t give_up_ms = clock_now_ms() + WORLD_WAIT_MS;
+    while (life_of_bob()->held == 0) {
+        ck_assert_int_lt(clock_now_ms(), give_up_ms);
+        clock_sleep_ms(1);
+    }
+}
+
 START_TEST(held_handler_waits_and_others_go_on)
 {
     world_begin(&w);
@@ -325,11 +334,7 @@ START_TEST(held_handler_waits_and_others_go_on)
     struct asking held = {&w, "bob", "Say", &request.base,
                           .timeout_ms = LONG_MS};
     ask_begin(&held);
-    int64_t give_up_ms = clock_now_ms() + WORLD_WAIT_MS;
-    while (life_of_bob()->held == 0) {
-        ck_assert_int_lt(clock_now_ms(), give_up_ms);
-        clock_sleep_ms(1);
-    }
+    await_bob_held();
     ck_assert_uint_eq(world_count(&w, BOB).said, 2); // its handler has run
     expect_ok(ask_say(&w, "bob", "", LONG_MS));
     ck_assert_uint_eq(life_of_bob()->held, 1);
@@ -621,6 +626,7 @@ START_TEST(orderly_stop_answers_who_followed_a_reply)
     struct fault_crash hold = {CRASH_AFTER_REPLY, "Echo.Say", 1, true};
     ck_assert_int_eq(fault_add_crash(w.faults[BOB], &hold), ERR_OK);
     expect_ok(ask_say(&w, "bob", "", LONG_MS));
+    await_bob_held(); // the reply may arrive before its worker gets there
     NapRequest nap = NAP_REQUEST__INIT;
     nap.ms = 500;
     struct asking next = {&w, "bob", "Nap", &nap.base, .timeout_ms = LONG_MS};
