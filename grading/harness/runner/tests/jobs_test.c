@@ -220,7 +220,7 @@ START_TEST(a_program_can_run_each_test_once)
 {
     char *own = process_own_path();
     char *command = xasprintf("VICTIMS=repeated VICTIM_FOLDER=$TMPDIR T= PART= "
-                              "UNIT_ONCE=1 '%s' >$TMPDIR/output",
+                              "UNIT_ONCE=1 \"%s\" >$TMPDIR/output",
                               own);
     ck_assert_int_eq(system(command), 0);
     uint64_t seeds[8];

@@ -115,7 +115,8 @@ static char *in_lab(const char *words)
     int out = (int)(strstr(own, "/tests/grading-harness-runner/") - own);
     char *command = xasprintf(
         "cd \"$TMPDIR\" && rm -f started && for p in " PROGRAMS "; do "
-        "ln -sf '%s' $p; done; RUN='%.*s/bin/run-tests'; SIM='%.*s/bin/sim'; "
+        "ln -sf \"%s\" $p; done; RUN=\"%.*s/bin/run-tests\"; "
+        "SIM=\"%.*s/bin/sim\"; "
         "unset T PART KEEP V UNIT_FAILED UNIT_COMMAND; "
         "export ORDER_FOLDER=\"$PWD\" LAB_MACHINE_FACTOR=1 SEED=1; exec env %s",
         own, out, own, out, own, words);

@@ -170,7 +170,8 @@ static void spoil_clients(void)
     char *real = built("bin/lab0");
     ck_assert_int_eq(mkdir(bin, 0755), 0);
     char *body = xasprintf(
-        "exec '%s' $(echo \"$*\" | sed 's/--server s1/--server s2/')\n", real);
+        "exec \"%s\" $(echo \"$*\" | sed 's/--server s1/--server s2/')\n",
+        real);
     write_program("bin/lab0", body);
     setenv("LAB_BIN", bin, 1);
     free(body);

@@ -135,7 +135,7 @@ static void run_both_ways(const char *program, int test, char rows[TEXT_MAX])
     static char alone[TEXT_MAX];
     for (int apart = 0; apart <= 1; apart++) {
         char *command =
-            xasprintf("VICTIMS=1 SIM_APART=%d SIM_RUN='%d 1 1 6' '%s' | "
+            xasprintf("VICTIMS=1 SIM_APART=%d SIM_RUN='%d 1 1 6' \"%s\" | "
                       "sed 's| /.*/sock/| sock/|'", // each run has its own path
                       apart, test, program);
         ck_assert_int_eq(shell(apart ? alone : rows, command), 0);
@@ -176,7 +176,7 @@ START_TEST(published_seeds_go_on_after_a_failure)
     static char rows[TEXT_MAX];
     char *program = process_own_path();
     char *command =
-        xasprintf("VICTIMS=1 SIM_PUBLISHED='%d 6' '%s'", FAILS, program);
+        xasprintf("VICTIMS=1 SIM_PUBLISHED='%d 6' \"%s\"", FAILS, program);
     ck_assert_int_eq(shell(rows, command), 0);
     ck_assert_int_eq(count(rows, "\"finding\": \"failed_check\""), 1);
     ck_assert_int_eq(count(rows, "\"finding\": \"passed\""), 5);

@@ -35,10 +35,11 @@ static void save_trace(const char *program, const char *test, long calls)
 static int run_on_lab2(const char *start)
 {
     char *folder = variant_folder();
-    char *command = xasprintf(
-        "cd '%s' && sim='%s'/bin/sim && env -u PART -u T %s '%s'/tests/%s "
-        "'%s'/tests/lab2-pbservice/load_cluster_test-sim 2>&1",
-        getenv("PWD"), folder, start, folder, search, folder);
+    char *command =
+        xasprintf("cd \"%s\" && sim=\"%s\"/bin/sim && env -u PART -u T %s "
+                  "\"%s\"/tests/%s "
+                  "\"%s\"/tests/lab2-pbservice/load_cluster_test-sim 2>&1",
+                  getenv("PWD"), folder, start, folder, search, folder);
     int status = shell(text, command);
     free(command);
     free(folder);

@@ -343,7 +343,7 @@ START_TEST(each_wrapper_is_listed)
     static char text[TEXT_MAX];
     char *own = process_own_path();
     char *command =
-        xasprintf("export LC_ALL=C; nm -DP --defined-only '%s' | "
+        xasprintf("export LC_ALL=C; nm -DP --defined-only \"%s\" | "
                   "sed -n 's/^__wrap_\\([^ ]*\\).*/--wrap=\\1/p' | sort | "
                   "diff - grading/harness/seeds/wrapped 2>&1",
                   own);

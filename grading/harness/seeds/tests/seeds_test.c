@@ -454,11 +454,11 @@ START_TEST(forbidden_names_do_not_link)
     compile_node("fine", "#include <string.h>\n"
                          "int node_main(int argc, char **argv)\n"
                          "{ (void)argc; return (int)strlen(argv[0]); }");
-    char *sleeps = xasprintf("'%s'/grading/harness/seeds/check-names it "
+    char *sleeps = xasprintf("\"%s\"/grading/harness/seeds/check-names it "
                              "$TMPDIR/sim/sleeps.so 2>&1",
                              getenv("PWD"));
     char *fine = xasprintf(
-        "'%s'/grading/harness/seeds/check-names it $TMPDIR/sim/fine.so "
+        "\"%s\"/grading/harness/seeds/check-names it $TMPDIR/sim/fine.so "
         "2>&1",
         getenv("PWD"));
     ck_assert_int_eq(shell(text, sleeps), 1);
@@ -536,8 +536,8 @@ START_TEST(sim_shows_a_failure_and_how_to_repeat_it)
                             getenv("TMPDIR"));
     char *often = xasprintf("%s --times 100", again);
     char *folder = variant_folder();
-    char *command = xasprintf("env -u PART -u T VICTIMS=1 '%s'/bin/sim %s 2>&1",
-                              folder, often);
+    char *command = xasprintf(
+        "env -u PART -u T VICTIMS=1 \"%s\"/bin/sim %s 2>&1", folder, often);
     ck_assert_int_eq(shell(text, command), 0);
     assert_said(text, "100 of 100 runs are the same failure, that of the "
                       "trace");

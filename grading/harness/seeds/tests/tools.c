@@ -96,7 +96,7 @@ void compile_node_with(const char *name, const char *code, const char *options)
     char *command =
         xasprintf("exec 2>&1; n=%s; o=$TMPDIR/$n; mkdir -p $TMPDIR/sim && "
                   "cat >$o.c <<'END'\n%s\nEND\n"
-                  "cd '%s' && ${CC:-cc} -D_GNU_SOURCE -I. -fPIC "
+                  "cd \"%s\" && ${CC:-cc} -D_GNU_SOURCE -I. -fPIC "
                   "-fstack-clash-protection %s -c -o $o.o $o.c && "
                   "${CC:-cc} -shared -Wl,-Bsymbolic -o $TMPDIR/sim/$n.so $o.o "
                   "-Wl,--version-script=grading/harness/seeds/names "
@@ -112,7 +112,7 @@ int deal(char text[TEXT_MAX], const char *program, const char *settings,
     char *own = process_own_path();
     char *folder = variant_folder();
     char *command = xasprintf("env -u PART -u T -u UNIT_COMMAND VICTIMS=1 "
-                              "%s '%s'/bin/%s %s '%s' 2>&1",
+                              "%s \"%s\"/bin/%s %s \"%s\" 2>&1",
                               settings, folder, program, options, own);
     int status = shell(text, command);
     free(command);

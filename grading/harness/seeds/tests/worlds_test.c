@@ -16,7 +16,7 @@ static char *search(const char *program, const char *world,
     static char text[TEXT_MAX];
     char *folder = variant_folder();
     char *command =
-        xasprintf("T='%s' SIM_OUT=/dev/stderr %s '%s'/tests/%s 2>&1 "
+        xasprintf("T='%s' SIM_OUT=/dev/stderr %s \"%s\"/tests/%s 2>&1 "
                   ">/dev/null",
                   world, settings, folder, program);
     shell(text, command);
@@ -86,8 +86,8 @@ START_TEST(a_share_is_tried_of_each_world)
     static char text[TEXT_MAX];
     char *folder = variant_folder();
     char *command = xasprintf(
-        "T='two servers,' SIM_SEARCH='2 1' SIM_SHARE=999 '%s'/tests/%s", folder,
-        lab2);
+        "T='two servers,' SIM_SEARCH='2 1' SIM_SHARE=999 \"%s\"/tests/%s",
+        folder, lab2);
     shell(text, command);
     assert_said(text, "one client after the other\n    not finished: ");
     assert_said(text, "two clients at once\n    not finished: ");
