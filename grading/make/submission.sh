@@ -126,10 +126,10 @@ fi
 # With -s, V=1 hides the lines of progress.
 # shellcheck disable=SC2016 # for the inner shell
 grading/make/quietly 'building it for the simulation' \
-    sh -c 'make -s -C "$1" warnings "LAB=$2" V=1 >"$1/warnings"' sh "$tree" "$lab" \
+    sh -c 'make -s -C "$1" warnings "LAB=$2" V=1 >"$1.warnings"' sh "$tree" "$lab" \
     2>/dev/null ||
     unchecked "it builds, but not for the simulation; \`make test SIM=1\` says why"
-warnings=$(cat "$tree/warnings")
+warnings=$(cat "$tree.warnings")
 if [ -n "$warnings" ]; then
     printf '%s\n' "$warnings"
     echo "$shown builds, but that costs points: a part is capped if its code \
