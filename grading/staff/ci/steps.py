@@ -68,7 +68,7 @@ def without_slow_grading(step: Step) -> Step:
     )
 
 
-# --- after a change: the goal is 25 minutes with empty caches ---
+# --- after a change: the goal is 45 minutes with empty caches ---
 # Seeds are fixed, so that a failure is due to the change and not to chance.
 
 QUICK = [
@@ -201,7 +201,7 @@ SLOW = [
         Step("tsan-common", 150, f"make tsan SEED=1 {ONLY_COMMON}", tests=True),
         Step("tsan-labs", 250, TSAN, tests=True),
         *for_open("tsan", 40, TSAN, tests=True),
-        Step("manual", 1500, "make test-manual FULL=1", tests=True),
+        Step("manual", 1300, "make test-manual FULL=1", tests=True),
         # The memory check would build each of lab 1's releases a second time.
         Step("samples-1", 500, f"{SAMPLES} LAB=1 GRADE_MEMORY=none", tests=True),
         Step("samples-2", 900, f"{SAMPLES} LAB=2", tests=True),

@@ -42,8 +42,8 @@ def system(tmp_path, monkeypatch):
     return bare.System(tmp_path, "bookworm", bare.STUDENT, shown=False)
 
 
-def attempt(fresh, system, text):
-    trial = fresh["Trial"]("goal", system.user, Command("goal", text))
+def attempt(fresh, system, text, name="goal"):
+    trial = fresh["Trial"](name, system.user, Command(name, text))
     return fresh["attempt"](trial, system)
 
 
@@ -69,6 +69,12 @@ def test_a_silent_command_fails(fresh, system, monkeypatch, capsys):
     monkeypatch.setitem(fresh["attempt"].__globals__, "SILENCE_MAX_S", 0.1)
     assert attempt(fresh, system, "echo a; sleep 1; echo b") == (0, 1)
     assert "FAILED (silent for " in capsys.readouterr().out
+
+
+def test_the_demo_must_print_what_the_readme_shows(fresh, system):
+    Path("README.md").write_text("It ends so:\n```\na\n...\nc\n```\n")
+    assert attempt(fresh, system, "echo a; echo b; echo c", "demo") == (1, 0)
+    assert attempt(fresh, system, "echo a; echo b", "demo") == (0, 1)
 
 
 def test_a_student_follows_the_advice_once(fresh, system):

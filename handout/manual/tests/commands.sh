@@ -52,16 +52,6 @@ says() { # TEXT COMMAND...
     grep -qF -- "$1" ~/said
 }
 
-# Succeeds if the command does, and prints each line of the page's first fenced
-# block. A line "..." there stands for omitted lines.
-prints_excerpt() { # PAGE COMMAND...
-    "${@:2}" 2>&1 | tee ~/said || return
-    awk '/^```/ { fences++; next } fences == 1 && $0 != "..."' "$1" >~/excerpt
-    [ -s ~/excerpt ] || return
-    echo "lines of $1 that the command did not print:"
-    ! grep -vxFf ~/said ~/excerpt
-}
-
 # Like `says`, for a command that runs until it is stopped.
 serves() { # TEXT COMMAND...
     : >~/said
