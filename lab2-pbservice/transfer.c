@@ -5,6 +5,8 @@
 // the first forward.
 //
 // Read next: clerk.h.
+#define MUTEX_SHELL // turns on the headers' checks for a missing lock
+
 #include <inttypes.h>
 #include <stdlib.h>
 

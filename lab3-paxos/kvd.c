@@ -1,3 +1,5 @@
+#define MUTEX_SHELL // turns on the headers' checks for a missing lock
+
 #include "lab3-paxos/kvd.h"
 
 #include <stdbool.h>

@@ -15,8 +15,10 @@
 #include "common/runtime/mutex.h"
 
 // These check that the caller holds the lock.
-#define kv_apply(...) MUTEX_NEEDED(kv_apply, __VA_ARGS__)
-#define kv_run(...) MUTEX_NEEDED(kv_run, __VA_ARGS__)
+#ifdef MUTEX_SHELL
+#define kv_apply(...) MUTEX_EXPECTED(kv_apply, __VA_ARGS__)
+#define kv_run(...) MUTEX_EXPECTED(kv_run, __VA_ARGS__)
+#endif
 
 // STAFF END
 struct engine_spec;

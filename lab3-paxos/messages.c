@@ -10,8 +10,8 @@
 #include "common/rpc/node.h"
 #include "common/rpc/rpc.h"
 #include "common/runtime/clock.h"
+#include "common/runtime/hint.h"
 #include "common/runtime/log.h"
-#include "common/runtime/postmortem.h"
 #include "common/runtime/unlocked.h"
 #include "lab3-paxos/paxos_private.h"
 
@@ -80,9 +80,9 @@ void message_gather(struct paxos *p, const char *method,
     unlocked_check("message_gather", NULL, __builtin_return_address(0));
     // A higher ballot that is invalid may follow from another peer's vote.
     if (ballot_round(m->request.ballot) == 0 && strcmp(method, "Decide") != 0)
-        postmortem_abort("message_gather: no peer answers a %s with the ballot "
-                         "%" PRIu64 "; ballots come from ballot_above",
-                         method, m->request.ballot);
+        hint_note("message_gather: no peer answers a %s with the ballot "
+                  "%" PRIu64 "; ballots come from ballot_above",
+                  method, m->request.ballot);
     struct timed_gather g = {.node = p->node,
                              .began_ms = clock_now_ms(),
                              .deadline_ms = deadline_ms,

@@ -1,6 +1,8 @@
 // paxos.c - see paxos.h. A peer, as its owner sees it.
 //
 // Read next: proposer.c, for a round; messages.c, for the other side.
+#define MUTEX_SHELL // turns on the headers' checks for a missing lock
+
 #include "lab3-paxos/paxos.h"
 
 #include <assert.h>

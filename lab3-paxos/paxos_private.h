@@ -19,14 +19,16 @@
 #include "lab3-paxos/peer.pb-c.h"
 
 // These check that the caller holds the lock.
-#define acceptor_prepare(...) MUTEX_NEEDED(acceptor_prepare, __VA_ARGS__)
-#define acceptor_accept(...) MUTEX_NEEDED(acceptor_accept, __VA_ARGS__)
-#define acceptor_decide(...) MUTEX_NEEDED(acceptor_decide, __VA_ARGS__)
-#define learner_done(...) MUTEX_NEEDED(learner_done, __VA_ARGS__)
-#define learner_merge(...) MUTEX_NEEDED(learner_merge, __VA_ARGS__)
-#define learner_min(...) MUTEX_NEEDED(learner_min, __VA_ARGS__)
-#define learner_get(...) MUTEX_NEEDED(learner_get, __VA_ARGS__)
-#define learner_find(...) MUTEX_NEEDED(learner_find, __VA_ARGS__)
+#ifdef MUTEX_SHELL
+#define acceptor_prepare(...) MUTEX_EXPECTED(acceptor_prepare, __VA_ARGS__)
+#define acceptor_accept(...) MUTEX_EXPECTED(acceptor_accept, __VA_ARGS__)
+#define acceptor_decide(...) MUTEX_EXPECTED(acceptor_decide, __VA_ARGS__)
+#define learner_done(...) MUTEX_EXPECTED(learner_done, __VA_ARGS__)
+#define learner_merge(...) MUTEX_EXPECTED(learner_merge, __VA_ARGS__)
+#define learner_min(...) MUTEX_EXPECTED(learner_min, __VA_ARGS__)
+#define learner_get(...) MUTEX_EXPECTED(learner_get, __VA_ARGS__)
+#define learner_find(...) MUTEX_EXPECTED(learner_find, __VA_ARGS__)
+#endif
 
 enum {
     WORKERS_MAX = 32,

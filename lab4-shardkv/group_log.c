@@ -3,8 +3,8 @@
 #include <inttypes.h>
 
 #include "common/runtime/buf.h"
+#include "common/runtime/hint.h"
 #include "common/runtime/log.h"
-#include "common/runtime/postmortem.h"
 #include "lab3-paxos/replica.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/shards.h"
@@ -20,8 +20,8 @@ Shard__GroupAnswer *group_log_submit(struct replica *r,
     if (operation->client == NULL &&
         operation->what_case != SHARD__GROUP_OPERATION__WHAT__NOT_SET &&
         operation->what_case != SHARD__GROUP_OPERATION__WHAT_DELETE_FROZEN)
-        postmortem_abort("group_log_submit: what_case is set, but the member "
-                         "of the oneof that it names is NULL");
+        hint_note("group_log_submit: what_case is set, but the member "
+                  "of the oneof that it names is NULL");
     Shard__GroupAnswer *answer = (Shard__GroupAnswer *)replica_submit(
         r, &operation->base, &shard__group_answer__descriptor, deadline_ms);
     // STAFF BEGIN transactions

@@ -27,7 +27,9 @@ void masterd_stop(struct masterd *m);
 #include "lab4-shardkv/gids.h"
 
 // These check that the caller holds the lock.
-#define gids_apply(...) MUTEX_NEEDED(gids_apply, __VA_ARGS__)
-#define master_config(...) MUTEX_NEEDED(master_config, __VA_ARGS__)
+#ifdef MUTEX_SHELL
+#define gids_apply(...) MUTEX_EXPECTED(gids_apply, __VA_ARGS__)
+#define master_config(...) MUTEX_EXPECTED(master_config, __VA_ARGS__)
+#endif
 
 #endif

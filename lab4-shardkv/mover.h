@@ -28,15 +28,17 @@
 
 // The mover and the server's handlers share the group's state. These check that
 // the caller holds the log's lock, as it does inside of rsm_read_local.
-#define shards_client(...) MUTEX_NEEDED(shards_client, __VA_ARGS__)
-#define shards_reconfigure(...) MUTEX_NEEDED(shards_reconfigure, __VA_ARGS__)
-#define shards_install(...) MUTEX_NEEDED(shards_install, __VA_ARGS__)
-#define shards_delete(...) MUTEX_NEEDED(shards_delete, __VA_ARGS__)
+#ifdef MUTEX_SHELL
+#define shards_client(...) MUTEX_EXPECTED(shards_client, __VA_ARGS__)
+#define shards_reconfigure(...) MUTEX_EXPECTED(shards_reconfigure, __VA_ARGS__)
+#define shards_install(...) MUTEX_EXPECTED(shards_install, __VA_ARGS__)
+#define shards_delete(...) MUTEX_EXPECTED(shards_delete, __VA_ARGS__)
 #define shards_confirm_delete(...)                                             \
-    MUTEX_NEEDED(shards_confirm_delete, __VA_ARGS__)
-#define shards_current(...) MUTEX_NEEDED(shards_current, __VA_ARGS__)
-#define shards_all_arrived(...) MUTEX_NEEDED(shards_all_arrived, __VA_ARGS__)
-#define shards_fetch(...) MUTEX_NEEDED(shards_fetch, __VA_ARGS__)
+    MUTEX_EXPECTED(shards_confirm_delete, __VA_ARGS__)
+#define shards_current(...) MUTEX_EXPECTED(shards_current, __VA_ARGS__)
+#define shards_all_arrived(...) MUTEX_EXPECTED(shards_all_arrived, __VA_ARGS__)
+#define shards_fetch(...) MUTEX_EXPECTED(shards_fetch, __VA_ARGS__)
+#endif
 
 struct mover;
 struct node;

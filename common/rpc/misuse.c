@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/runtime/clock.h"
+#include "common/runtime/hint.h"
 #include "common/runtime/postmortem.h"
 #include "common/runtime/self.h"
 #include "common/runtime/world.h"
@@ -27,11 +28,10 @@ static const char *name_of(const ProtobufCMessage *message)
 
 // --- Types -----------------------------------------------------------------
 
-// `subject` says where the message is: "rpc_call: the message".
-static _Noreturn void fail_type(const char *subject,
-                                const ProtobufCMessage *message,
-                                const ProtobufCMessageDescriptor *type,
-                                const char *advice)
+// `subject` says where the message is: "rpc_call: the message". Aborts unless
+// it is initialized, since protobuf-c would crash.
+static void check_initialized(const char *subject,
+                              const ProtobufCMessage *message)
 {
     if (message == NULL)
         postmortem_abort("%s is NULL", subject);
@@ -40,11 +40,10 @@ static _Noreturn void fail_type(const char *subject,
              "%s was not initialized with its __INIT macro, or has been freed",
              subject);
     postmortem_detail(cause); // to read an invalid descriptor may crash
-    if (type == NULL || message->descriptor == NULL ||
+    if (message->descriptor == NULL ||
         message->descriptor->magic != PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC)
         postmortem_abort("%s", cause);
-    postmortem_abort("%s has the type %s; expected %s%s", subject,
-                     message->descriptor->c_name, type->c_name, advice);
+    postmortem_detail("");
 }
 
 static bool has_type(const ProtobufCMessage *message,
@@ -65,7 +64,9 @@ void misuse_check_type(const char *function, const ProtobufCMessage *message,
         return;
     char subject[SUBJECT_MAX];
     snprintf(subject, sizeof subject, "%s: the message", function);
-    fail_type(subject, message, type, "");
+    check_initialized(subject, message);
+    postmortem_abort("%s has the type %s; expected %s", subject,
+                     message->descriptor->c_name, type->c_name);
 }
 
 // --- A oneof without its case ----------------------------------------------
@@ -82,29 +83,14 @@ static bool share_oneof(const ProtobufCFieldDescriptor *a,
     return is_in_oneof(b) && a->quantifier_offset == b->quantifier_offset;
 }
 
-static bool all_are_messages(struct member m)
+// Lists the oneof's members: "a or b". The value must not be followed to learn
+// its type: after the case was cleared, it may point to freed memory.
+static void name_members(struct member m, char *out, size_t room)
 {
     const ProtobufCMessageDescriptor *type = m.message->descriptor;
-    for (unsigned i = 0; i < type->n_fields; i++)
-        if (share_oneof(m.field, &type->fields[i]) &&
-            type->fields[i].type != PROTOBUF_C_TYPE_MESSAGE)
-            return false;
-    return true;
-}
-
-// Lists the members that may be the one that was set: "a or b". Only a message
-// tells which type it has.
-static void name_members(struct member m, const void *value, char *out,
-                         size_t room)
-{
-    const ProtobufCMessageDescriptor *type = m.message->descriptor;
-    const ProtobufCMessageDescriptor *held = NULL;
-    if (all_are_messages(m))
-        held = (*(const ProtobufCMessage *const *)value)->descriptor;
     for (unsigned i = 0; i < type->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &type->fields[i];
-        if (!share_oneof(m.field, field) ||
-            (held != NULL && field->descriptor != held))
+        if (!share_oneof(m.field, field))
             continue;
         size_t used = strlen(out);
         snprintf(out + used, room - used, "%s%s", used > 0 ? " or " : "",
@@ -121,11 +107,10 @@ static void check_unset(struct member m, const void *value)
     if (first_bytes == 0)
         return;
     char members[SUBJECT_MAX] = "";
-    name_members(m, value, members, sizeof members);
-    postmortem_abort("%s.%s is set, but the case of its oneof is not, so it "
-                     "would be left out; also set the message's field that "
-                     "ends in _case",
-                     name_of(m.message), members[0] != '\0' ? members : "?");
+    name_members(m, members, sizeof members);
+    hint_note("%s.%s is set, but the case of its oneof is not, so it is left "
+              "out; to send it, also set the field that ends in _case",
+              name_of(m.message), members);
 }
 
 // --- Fields ----------------------------------------------------------------
@@ -138,10 +123,14 @@ static void check_nested(struct member m, const ProtobufCMessage *nested)
         char subject[SUBJECT_MAX];
         snprintf(subject, sizeof subject, "%s.%s", name_of(m.message),
                  m.field->name);
-        fail_type(subject, nested, m.field->descriptor,
-                  is_in_oneof(m.field)
-                      ? "; does the oneof's case name the member that is set?"
-                      : "");
+        check_initialized(subject, nested);
+        hint_note(
+            "%s has the type %s; expected %s%s", subject,
+            nested->descriptor->c_name,
+            ((const ProtobufCMessageDescriptor *)m.field->descriptor)->c_name,
+            is_in_oneof(m.field)
+                ? "; does the oneof's case name the member that is set?"
+                : "");
     }
     check_fields(nested);
 }
@@ -149,8 +138,8 @@ static void check_nested(struct member m, const ProtobufCMessage *nested)
 static void check_bytes(struct member m, const ProtobufCBinaryData *bytes)
 {
     if (bytes->len > 0 && bytes->data == NULL)
-        postmortem_abort("%s.%s has the len %zu, but its data is NULL",
-                         name_of(m.message), m.field->name, bytes->len);
+        hint_note("%s.%s has the len %zu, but its data is NULL",
+                  name_of(m.message), m.field->name, bytes->len);
 }
 
 static void check_single(struct member m, const void *value)
@@ -169,19 +158,20 @@ static void check_pointers(struct member m, const void *const *array,
 {
     for (size_t i = 0; i < count; i++) {
         if (array[i] == NULL)
-            postmortem_abort("%s.%s[%zu] is NULL, but n_%s is %zu",
-                             name_of(m.message), m.field->name, i,
-                             m.field->name, count);
-        if (m.field->type == PROTOBUF_C_TYPE_MESSAGE)
+            hint_note("%s.%s[%zu] is NULL, but n_%s is %zu", name_of(m.message),
+                      m.field->name, i, m.field->name, count);
+        else if (m.field->type == PROTOBUF_C_TYPE_MESSAGE)
             check_nested(m, array[i]);
     }
 }
 
 static void check_repeated(struct member m, const void *array, size_t count)
 {
-    if (count > 0 && array == NULL)
-        postmortem_abort("%s.%s is NULL, but n_%s is %zu", name_of(m.message),
-                         m.field->name, m.field->name, count);
+    if (count > 0 && array == NULL) {
+        hint_note("%s.%s is NULL, but n_%s is %zu", name_of(m.message),
+                  m.field->name, m.field->name, count);
+        return;
+    }
     if (m.field->type == PROTOBUF_C_TYPE_MESSAGE ||
         m.field->type == PROTOBUF_C_TYPE_STRING)
         check_pointers(m, array, count);
@@ -244,15 +234,16 @@ void misuse_check_deadline(const char *function, int64_t deadline_ms)
     int64_t earliest_ms = self_get()->begun_ms - MISUSE_TIMEOUT_MS;
     if (deadline_ms > 1 &&
         (deadline_ms <= MISUSE_TIMEOUT_MS || deadline_ms < earliest_ms))
-        postmortem_abort("%s: the deadline %" PRId64 " is a timeout; a "
-                         "deadline is clock_now_ms() plus the timeout",
-                         function, deadline_ms);
+        hint_note("%s: the deadline %" PRId64 " looks like a timeout; a "
+                  "deadline is clock_now_ms() plus the timeout",
+                  function, deadline_ms);
 }
 
 void misuse_check_span(const char *function, int64_t span_ms)
 {
     if (span_ms > clock_now_ms() - MISUSE_TIMEOUT_MS)
-        postmortem_abort("%s: the span %" PRId64 " ms is a point on the clock; "
-                         "a span is the difference of two such points",
-                         function, span_ms);
+        hint_note("%s: the span %" PRId64
+                  " ms looks like a point on the clock; "
+                  "a span is the difference of two such points",
+                  function, span_ms);
 }

@@ -97,8 +97,6 @@ bool file_is_special(int at, const char *path)
 
 static int rename_onto(int at, const char *from, const char *to)
 {
-    if (file_is_special(at, to))
-        return ERR_EXISTS;
     return renameat(at, from, at, to) == 0 ? ERR_OK : err_from_errno(errno);
 }
 

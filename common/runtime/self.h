@@ -19,6 +19,7 @@ enum {
     SELF_RELEASED = 64,
 };
 
+struct hint_table;
 struct stack_note;
 
 // Where a node can be made to crash. Written in full in fault pages, traces
@@ -66,6 +67,7 @@ struct self {
     // Memory that is still to be freed (common/rpc/released.h).
     void *_Atomic released[SELF_RELEASED];
     atomic_uint released_count;
+    struct hint_table *_Atomic hints; // hint.h; NULL: it is not tested
 };
 
 // This node's. Never NULL, valid until the node ends.

@@ -1,4 +1,5 @@
-// misuse_test.c - a wrong argument ends the program, with its name.
+// misuse_test.c - a wrong argument ends the program, with its name. One that is
+// only suspicious gets a hint.
 #include "common/rpc/misuse.h"
 
 #include <signal.h>
@@ -14,6 +15,7 @@
 #include "common/rpc/tests/misuse.pb-c.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "common/runtime/hint.h"
 #include "common/runtime/postmortem.h"
 #include "common/runtime/random.h"
 #include "common/runtime/self.h"
@@ -55,6 +57,20 @@ static void expect_abort(void (*mistake)(void), const char *words)
     munmap(cause, POSTMORTEM_CAUSE_MAX);
 }
 
+static struct hint_table hints;
+
+// Runs `call`, which must return, and leave one hint with these words.
+static void expect_hint(void (*call)(void), const char *words)
+{
+    memset(&hints, 0, sizeof hints);
+    self_get()->hints = &hints;
+    for (volatile int i = 0; i < 2; i++) // one place, also if optimized
+        call();
+    ck_assert_msg(strstr(hints.all[0].text, words) != NULL,
+                  "expected \"%s\"; got \"%s\"", words, hints.all[0].text);
+    ck_assert_str_eq(hints.all[1].text, "");
+}
+
 // --- Packing ---------------------------------------------------------------
 
 static void measure_list(void)
@@ -68,6 +84,11 @@ static void pack_entry(void)
     misuse__entry__pack(&entry, bytes);
 }
 
+static void check_list(void)
+{
+    misuse_check_message("test", &list.base, NULL);
+}
+
 static void free_leaf_as_list(void)
 {
     misuse__list__free_unpacked((Misuse__List *)&leaf, NULL);
@@ -76,34 +97,44 @@ static void free_leaf_as_list(void)
 START_TEST(a_oneof_needs_its_case)
 {
     entry.leaf = &leaf;
-    expect_abort(pack_entry, "Entry.leaf is set, but the case of its oneof");
+    expect_hint(pack_entry, "Entry.leaf or list or other is set, but the case");
     entry.other = &list;
-    expect_abort(pack_entry, "Entry.list or other is set, but");
     entry.what_case = MISUSE__ENTRY__WHAT_LEAF;
-    expect_abort(pack_entry, "Entry.leaf has the type Misuse__List; expected "
-                             "Misuse__Leaf; does the oneof's case");
+    expect_hint(pack_entry, "Entry.leaf has the type Misuse__List; expected "
+                            "Misuse__Leaf; does the oneof's case");
     entry.leaf = &leaf;
     entry.large = 7;
-    expect_abort(pack_entry, "Entry.small or large is set, but");
+    expect_hint(pack_entry, "Entry.small or large is set, but");
     list.entries = entries;
     list.n_entries = 1;
-    expect_abort(measure_list, "Entry.small or large is set, but");
+    expect_hint(measure_list, "Entry.small or large is set, but");
+}
+END_TEST
+
+START_TEST(a_cleared_oneof_is_left_out)
+{
+    entry.leaf = (Misuse__Leaf *)8; // as if freed: it must not be followed
+    entry.what_case = MISUSE__ENTRY__WHAT__NOT_SET;
+    uint8_t bytes[1];
+    ck_assert_uint_eq(misuse__entry__get_packed_size(&entry), 0);
+    ck_assert_uint_eq(misuse__entry__pack(&entry, bytes), 0);
 }
 END_TEST
 
 START_TEST(a_count_needs_its_array)
 {
     list.n_numbers = 2;
-    expect_abort(measure_list, "List.numbers is NULL, but n_numbers is 2");
+    expect_hint(check_list, "List.numbers is NULL, but n_numbers is 2");
     list.n_numbers = 0;
     list.words = words_with_null;
     list.n_words = 2;
-    expect_abort(measure_list, "List.words[1] is NULL, but n_words is 2");
+    expect_hint(check_list, "List.words[1] is NULL, but n_words is 2");
     list.n_words = 1;
     list.leaves = leaves;
     list.n_leaves = 1;
     leaf.data.len = 3;
-    expect_abort(measure_list, "Leaf.data has the len 3, but its data is NULL");
+    expect_hint(measure_list, "Leaf.data has the len 3, but its data is NULL");
+    ck_assert_uint_eq(misuse__leaf__get_packed_size(&leaf), 5);
 }
 END_TEST
 
@@ -183,12 +214,30 @@ static void call_desk(void)
     rpc_call(node, ask.to, &method, ask.request, ask.deadline_ms, &answer);
 }
 
+static void call_without_a_server(void)
+{
+    struct node *node = NULL;
+    ck_assert_int_eq(node_open(getenv("TMPDIR"), "c1", false, &node), ERR_OK);
+    struct rpc_method method = {&misuse__desk__descriptor, ask.method};
+    struct rpc_answer answer;
+    rpc_call(node, ask.to, &method, ask.request, ask.deadline_ms, &answer);
+    ck_assert_int_eq(answer.outcome, RPC_REFUSED);
+    node_close(node);
+}
+
+START_TEST(a_suspicious_call_goes_on)
+{
+    ask.deadline_ms = 200; // after a last contact that has never happened
+    expect_hint(call_without_a_server,
+                "Desk.Ask: the deadline 200 looks like a timeout");
+    ask.deadline_ms = clock_now_ms();
+    entry.leaf = &leaf;
+    expect_hint(call_without_a_server, "other is set, but");
+}
+END_TEST
+
 START_TEST(a_wrong_call_is_named)
 {
-    ask.deadline_ms = 100;
-    expect_abort(call_desk, "Desk.Ask: the deadline 100 is a timeout");
-    entry.leaf = &leaf;
-    expect_abort(call_desk, "Entry.leaf is set, but");
     ask.request = &leaf.base;
     expect_abort(call_desk, "Desk.Ask: the message has the type Misuse__Leaf");
     ask.request = NULL;
@@ -218,8 +267,6 @@ START_TEST(a_wrong_reply_is_named)
     expect_abort(call_desk, "reply: `call` is not the last parameter");
     ask.handle = reply_twice;
     expect_abort(call_desk, "reply: a second reply to one Desk.Ask");
-    leaf.data.len = 3;
-    expect_abort(call_desk, "Leaf.data has the len 3");
 }
 END_TEST
 
@@ -236,14 +283,17 @@ static void take_a_long_timeout_for_a_deadline(void)
     misuse_check_deadline("wait", 5000);
 }
 
-START_TEST(only_impossible_times_abort)
+START_TEST(only_unlikely_times_get_a_hint)
 {
+    self_get()->hints = &hints;
     const int64_t deadlines[] = {-5, 0, 1, MISUSE_TIMEOUT_MS + 1, CLOCK_NEVER};
     for (size_t i = 0; i < sizeof deadlines / sizeof deadlines[0]; i++)
         misuse_check_deadline("wait", deadlines[i]);
     misuse_check_span("measure", 400);
-    expect_abort(take_now_for_a_span, "ms is a point on the clock");
-    expect_abort(take_a_long_timeout_for_a_deadline, "5000 is a timeout");
+    ck_assert_uint_eq(hints.calls, 0);
+    expect_hint(take_now_for_a_span, "ms looks like a point on the clock");
+    expect_hint(take_a_long_timeout_for_a_deadline,
+                "5000 looks like a timeout");
 }
 END_TEST
 
@@ -251,15 +301,18 @@ int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
         {"rpc", "a oneof needs its case", a_oneof_needs_its_case, 0},
+        {"rpc", "a cleared oneof is left out", a_cleared_oneof_is_left_out, 0},
         {"rpc", "a count needs its array", a_count_needs_its_array, 0},
         {"rpc", "a message needs its type", a_message_needs_its_type, 0},
         {"rpc", "unusual but valid messages are accepted",
          unusual_messages_pass, 0},
         {"rpc", "any message that can be unpacked is accepted",
          bytes_from_outside_pass, 20},
+        {"rpc", "a suspicious call goes on", a_suspicious_call_goes_on, 20},
         {"rpc", "a wrong call is named", a_wrong_call_is_named, 20},
         {"rpc", "a wrong reply is named", a_wrong_reply_is_named, 20},
-        {"rpc", "only impossible times abort", only_impossible_times_abort, 0},
+        {"rpc", "only unlikely times get a hint",
+         only_unlikely_times_get_a_hint, 0},
     };
     return unit_main(argc, argv, "rpc misuse", tests,
                      sizeof tests / sizeof tests[0]);

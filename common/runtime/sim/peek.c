@@ -27,6 +27,7 @@ void sim_peek(void (*read)(void *arg), void *arg)
     before = *self_get();
     self_get()->on_log = NULL; // a log line would advance the vector clock
     self_get()->on_print = NULL;
+    self_get()->hints = NULL;
     self_get()->on_unsolved = abandon_unsolved;
     sim_is_peeking = true;
     if (setjmp(abandoned) == 0)

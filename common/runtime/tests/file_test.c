@@ -99,16 +99,16 @@ START_TEST(a_handler_of_sigxfsz_stays)
 }
 END_TEST
 
-START_TEST(renaming_replaces_no_fifo)
+START_TEST(renaming_replaces_a_fifo)
 {
     int at = open(getenv("TMPDIR"), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ck_assert_int_eq(mknodat(at, "draft", S_IFREG | 0600, 0), 0);
     ck_assert_int_eq(mkfifoat(at, "fifo", 0600), 0);
     ck_assert_int_eq(symlinkat("fifo", at, "link"), 0);
-    ck_assert_int_eq(file_rename(at, "draft", "fifo", true), ERR_EXISTS);
-    ck_assert_int_eq(file_rename(at, "draft", "link", true), ERR_EXISTS);
-    ck_assert(file_is_special(at, "fifo"));
-    ck_assert_int_eq(file_rename(at, "draft", "new", true), ERR_OK);
+    ck_assert(file_is_special(at, "fifo") && file_is_special(at, "link"));
+    ck_assert_int_eq(file_rename(at, "draft", "link", true), ERR_OK);
+    ck_assert_int_eq(file_rename(at, "link", "fifo", true), ERR_OK);
+    ck_assert(!file_is_special(at, "fifo"));
     close(at);
 }
 END_TEST
@@ -121,7 +121,7 @@ int main(int argc, char **argv)
          interrupted_and_short_writes_are_continued, 0},
         {"runtime", "a file's name is behind the last slash",
          the_name_is_behind_the_last_slash, 0},
-        {"runtime", "renaming replaces no FIFO", renaming_replaces_no_fifo, 0},
+        {"runtime", "renaming replaces a FIFO", renaming_replaces_a_fifo, 0},
         {"runtime", "a handler of SIGXFSZ stays", a_handler_of_sigxfsz_stays,
          0},
     };

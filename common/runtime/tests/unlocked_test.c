@@ -8,6 +8,7 @@
 
 #include "common/runtime/clock.h"
 #include "common/runtime/cond.h"
+#include "common/runtime/hint.h"
 #include "common/runtime/tests/child.h"
 #include "common/runtime/unlocked.h"
 #include "grading/harness/check/unit.h"
@@ -136,6 +137,20 @@ START_TEST(calling_a_core_without_a_lock_aborts)
 }
 END_TEST
 
+START_TEST(an_expected_lock_is_only_a_hint)
+{
+    static struct hint_table hints;
+    begin("s1");
+    self_get()->hints = &hints;
+    mutex_lock(&outer);
+    ck_assert_int_eq(MUTEX_EXPECTED(twice, 1), 2);
+    mutex_unlock(&outer);
+    ck_assert_str_eq(hints.all[0].text, "");
+    ck_assert_int_eq(MUTEX_EXPECTED(twice, 2), 4);
+    ck_assert(strstr(hints.all[0].text, "twice is called without a lock"));
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
@@ -145,6 +160,8 @@ int main(int argc, char **argv)
          a_thread_without_a_mutex_may_wait, 0},
         {"runtime", "a test that waits with a mutex is warned once",
          a_test_is_told_once_and_goes_on, 0},
+        {"runtime", "a lock that is only expected gets a hint",
+         an_expected_lock_is_only_a_hint, 0},
         {"runtime", "calling a protocol core without a lock aborts",
          calling_a_core_without_a_lock_aborts, 0},
     };

@@ -11,9 +11,11 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/process.h"
 #include "grading/harness/check/again.h"
 #include "grading/harness/check/crash.h"
 #include "grading/harness/check/focus.h"
+#include "grading/harness/check/hint_lines.h"
 #include "grading/harness/check/kept_age.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/screen.h"
@@ -27,6 +29,7 @@ enum {
     LIST_LINES = 24,    // of a file
     HEAD_LINES = 2, // of a message's details, which then count from their end
     NEEDED_DETAILS = 14,
+    NEEDED_HINTS = 2,
     NEEDED_CALLS = 5,               // of a unit test
     AFTER_CALLS = SCREEN_CAUSE + 6, // a rank behind a story's best calls
     VERDICT_BYTES = 400,            // on a terminal
@@ -233,6 +236,24 @@ static void add_details(struct screen *s, const struct block *b, char *details)
                           .rank = rank_of_detail(b->trial, line, count),
                           .list = DETAILS});
     add_text(s, SCREEN_WHOLE, NULL, notes);
+}
+
+// Those of the test's own process, and then the nodes', which `trace` writes.
+static void add_hints(struct screen *s, const struct block *b)
+{
+    char *program = process_own_path();
+    char *own =
+        hint_lines(program, &(const struct hint_table *){&b->trial->hints}, 1);
+    char *of_nodes = read_kept(b, "hints");
+    char *all = xasprintf("%s%s", own, of_nodes);
+    char *rest = all;
+    for (int i = 0; rest != NULL; i++)
+        add_text(s, i < NEEDED_HINTS ? SCREEN_NEEDED : SCREEN_ROUTINE + i,
+                 "hint", xstrdup(strsep(&rest, "\n")));
+    free(all);
+    free(of_nodes);
+    free(own);
+    free(program);
 }
 
 // --- The story --------------------------------------------------------------
@@ -557,6 +578,7 @@ static void add_explanation(struct screen *s, const struct block *b)
     if (states != NULL)
         *states = '\0';
     add_verdict(s, b);
+    add_hints(s, b);
     add_details(s, b, details);
     add_text(s, SCREEN_NEEDED, "locks", locks_of(b));
     add_story(s, b);
@@ -582,7 +604,9 @@ void block_print(FILE *out, const struct block *b)
     char *report = tool_report_find(b->folder, output, b->kept);
     bool says_all = report != NULL && b->rows > 0;
     add_text(&s, SCREEN_ALWAYS, NULL, report);
-    if (!says_all)
+    if (says_all)
+        add_hints(&s, b);
+    else
         add_explanation(&s, b);
     add_text(&s, SCREEN_ALWAYS, "cost", cost_of(b));
     screen_add(

@@ -83,6 +83,7 @@ void crash_watch(struct crash *shared)
     shared->process = getpid();
     crash = shared;
     self_get()->on_stack = note_stack;
+    self_get()->hints = &shared->hints;
     postmortem_watch();
     postmortem_note_to(shared->cause);
     postmortem_declare_to(&shared->kind);

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "common/runtime/hint.h"
 #include "common/runtime/postmortem.h"
 #include "common/runtime/stack.h"
 #include "grading/harness/check/finding.h"
@@ -23,6 +24,7 @@ struct crash {
     enum postmortem_kind kind;
     bool is_memory_error; // AddressSanitizer has reported one
     struct stack_note stack;
+    struct hint_table hints;
 };
 
 // Called in the test's process. From now on, records details in `shared`.

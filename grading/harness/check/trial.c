@@ -483,6 +483,7 @@ static void keep_check(struct trial *t)
     memcpy(t->rule.section, page->rule.section, sizeof t->rule.section - 1);
     memcpy(t->rule.sentence, page->rule.sentence, sizeof t->rule.sentence - 1);
     t->stack = page->crash.stack;
+    t->hints = page->crash.hints;
     t->could_observe = page->scenario.could_observe;
     t->wrong_answer = t->finding == FINDING_WRONG_ANSWER;
     t->waited =
@@ -564,6 +565,8 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
     srunner_free(runner);
     struct page *done = page;
     page = outer_page; // first, for end_late
+    if (self_get()->hints == &done->crash.hints) // it ran without a fork
+        self_get()->hints = NULL;
     munmap(done, sizeof *done);
     focus_use(page != NULL ? &page->focus : NULL);
     current = outer;

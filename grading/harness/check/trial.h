@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 
+#include "common/runtime/hint.h"
 #include "common/runtime/stack.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/row.h"
@@ -36,6 +37,7 @@ struct trial {
     struct trial_rule rule;     // of the check that failed: rule.h
     struct scenario_list calls; // in the message
     struct stack_note stack;    // of a crash outside of the nodes of a cluster
+    struct hint_table hints;    // likewise outside of these nodes
 };
 
 struct trial_options {

@@ -6,6 +6,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/postmortem.h"
+#include "grading/harness/check/hint_lines.h"
 #include "grading/harness/check/source.h"
 #include "grading/harness/trace/call_text.h"
 
@@ -239,4 +240,14 @@ char *lead_text(const struct scene *s, const struct printer *p, bool quotes)
         lead_freed(&l);
     fclose(l.out);
     return text;
+}
+
+char *lead_hints(const struct scene *s)
+{
+    const struct hint_table *tables[FAULT_NODES_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < s->story->node_count; i++)
+        if (s->story->nodes[i].counts != NULL)
+            tables[count++] = count_hints(s->story->nodes[i].counts);
+    return hint_lines(s->program, tables, count);
 }

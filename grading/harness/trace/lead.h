@@ -15,4 +15,7 @@
 // `quotes`, they include source lines (check/source.h).
 char *lead_text(const struct scene *s, const struct printer *p, bool quotes);
 
+// The nodes' hints (common/runtime/hint.h), a line for each; owned.
+char *lead_hints(const struct scene *s);
+
 #endif

@@ -5,6 +5,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/words.h"
 #include "grading/harness/trace/chain.h"
+#include "grading/harness/trace/lead.h"
 #include "grading/harness/trace/page_private.h"
 
 enum {
@@ -156,6 +157,13 @@ void page_put_explanation(const struct page *p)
                        *at == ' ' ? "</pre>" : "</p>");
         fputs("</div></details>\n", p->out);
     }
+    char *hints = lead_hints(&p->scene);
+    if (hints[0] != '\0') {
+        fputs("<details open><summary>hints</summary>", p->out);
+        put_paragraphs(p->out, hints);
+        fputs("</details>\n", p->out);
+    }
+    free(hints);
     const char *more = strchrnul(p->scene.verdict.message, '\n');
     if (more[0] != '\0' && more[1] != '\0') {
         fprintf(p->out, "<details%s><summary>what the test saw</summary>",

@@ -365,6 +365,19 @@ static void note_prints(const struct options *o, const struct story *s)
     free(path);
 }
 
+// Creates the file unless `text` is empty. Frees `text`.
+static void write_part(const struct options *o, const char *name, char *text)
+{
+    char *path = xasprintf("%s/%s", o->folder, name);
+    FILE *file = text[0] != '\0' ? fopen(path, "we") : NULL;
+    if (file != NULL) {
+        fputs(text, file);
+        fclose(file);
+    }
+    free(path);
+    free(text);
+}
+
 // Writes the parts of the failure's text (check/block.h).
 static void write_waits(const struct options *o, const struct story *s)
 {
@@ -386,15 +399,8 @@ static void write_waits(const struct options *o, const struct story *s)
     }
     write_story(o, &scene, &p);
     note_prints(o, s);
-    char *lead = lead_text(&scene, &p, o->source);
-    char *path = xasprintf("%s/lead", o->folder);
-    FILE *file = lead[0] != '\0' ? fopen(path, "we") : NULL;
-    if (file != NULL) {
-        fputs(lead, file);
-        fclose(file);
-    }
-    free(path);
-    free(lead);
+    write_part(o, "lead", lead_text(&scene, &p, o->source));
+    write_part(o, "hints", lead_hints(&scene));
     scene_release(&scene);
 }
 

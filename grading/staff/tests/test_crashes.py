@@ -172,3 +172,15 @@ def test_a_crash_fits_a_screen(build: Build, suite: str, mistake: str) -> None:
     assert any(line.endswith(f"// {mistake}") for line in lines)
     assert not any("only provided code" in line for line in lines)
     assert rows_of(lines) <= ROWS_MAX
+
+
+@pytest.mark.parametrize("build", ["debug"], indirect=True, scope="module")
+@pytest.mark.parametrize("suite", PROGRAMS)
+def test_a_failure_shows_each_hint_once(build: Build, suite: str) -> None:
+    lines = screen_after(build.tree, suite, "suspicious")
+    said = " ".join(" ".join(lines).split())
+    (line,) = lines_of("suspicious")
+    assert f"hint {FILE}:{line} (suspicious): wait: the deadline 200 looks" in said
+    assert said.count("looks like a timeout") == 1
+    assert "Aborted" not in said
+    assert rows_of(lines) <= ROWS_MAX
