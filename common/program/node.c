@@ -11,6 +11,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/postmortem.h"
 #include "common/runtime/process.h"
+#include "common/runtime/self.h"
 #include "common/runtime/world.h"
 
 enum {
@@ -82,10 +83,11 @@ int program_join(const struct program *p, const char *folder, const char *name,
             p, EXIT_USAGE,
             xasprintf("--cluster %s: %zu bytes too long for a socket in it",
                       folder, size - TRANSPORT_PATH_MAX));
-    if (node_open(folder, name, true, out) == ERR_OK)
-        return 0;
-    return program_complain( // node_open has logged why
-        p, EXIT_USAGE, xasprintf("cannot join the cluster in %s", folder));
+    if (node_open(folder, name, true, out) != ERR_OK)
+        return program_complain( // node_open has logged why
+            p, EXIT_USAGE, xasprintf("cannot join the cluster in %s", folder));
+    self_get()->is_by_hand = !node_is_tested(*out) && !world_is_simulated();
+    return 0;
 }
 
 int program_serve(const struct program *p, struct node *n, int err)

@@ -111,3 +111,8 @@ uint64_t random_seed(void)
     uint64_t node = random_hash(self->name, strlen(self->name));
     return random_mix(random_mix(seed, node), k);
 }
+
+uint64_t random_id(void)
+{
+    return self_get()->is_by_hand ? seed_from_system() : random_seed();
+}

@@ -23,6 +23,11 @@ uint64_t random_below(struct random *r, uint64_t n); // 0 .. n-1, n >= 1
 // the program ends with a message and status 2.
 uint64_t random_seed(void);
 
+// A number that must differ from those of this node's earlier runs, such as a
+// client's id. As random_seed, except that a program that was started by hand
+// (program_join) always takes it from the system.
+uint64_t random_id(void);
+
 // Keyed hashes: equal input gives equal output, on every machine and in every
 // release.
 uint64_t random_mix(uint64_t a, uint64_t b);

@@ -68,6 +68,7 @@ struct self {
     void *_Atomic released[SELF_RELEASED];
     atomic_uint released_count;
     struct hint_table *_Atomic hints; // hint.h; NULL: it is not tested
+    bool is_by_hand; // no harness runs this program (random_id)
 };
 
 // This node's. Never NULL, valid until the node ends.
