@@ -13,6 +13,8 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/process.h"
+#include "common/runtime/random.h"
+#include "common/runtime/self.h"
 #include "lab0-echo/api.pb-c.h"
 #include "lab0-echo/clerk.h"
 #include "lab0-echo/server.h"
@@ -78,6 +80,9 @@ static int command_say(const struct arguments *arguments)
     int status = program_join(&lab0, o->cluster, o->name, &node);
     if (status != 0)
         return status;
+    // With LAB_SEED, each command's clerk would draw the same request numbers.
+    if (self_get()->is_by_hand)
+        self_get()->seeds += (unsigned)random_id();
     struct echo_clerk *clerk = echo_clerk_start(node, o->server);
     for (size_t i = 0; i < o->beside.file_count && status == 0; i++) {
         struct echo_said said;

@@ -234,7 +234,7 @@ static bool originate_locked(struct server *s, const Causal__Request *request,
     Gossip__Run run = GOSSIP__RUN__INIT;
     run.origin = w.origin;
     run.first = r->have.at[w.origin] + 1;
-    run.id = s->has_run ? 0 : random_seed();
+    run.id = s->has_run ? 0 : random_id();
     d.runs = (Gossip__Run *[]){&run};
     d.n_runs = !s->has_run;
     s->has_run = true;

@@ -13,7 +13,7 @@
 
 static void open_session(struct session *s)
 {
-    s->client = random_seed();
+    s->client = random_id();
     s->client += s->client == 0;
     s->sequence = 0;
 }
