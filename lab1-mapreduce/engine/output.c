@@ -11,6 +11,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/folder.h"
+#include "common/runtime/log.h"
 #include "common/runtime/random.h"
 
 char *output_part(const char *out, uint32_t reduce)
@@ -81,8 +82,6 @@ static char *claim(const struct output *out)
 static char *make_temporary(struct output *out)
 {
     char *outer = outer_temporary(out);
-    uint64_t seed = random_seed(); // with LAB_SEED, the same in each job
-    out->job = random_mix(seed, (uint64_t)clock_now_ms());
     out->temporary = xasprintf("%s/%016" PRIx64, outer, out->job);
     int err = folder_make(out->temporary);
     free(outer);
@@ -94,12 +93,17 @@ static char *make_temporary(struct output *out)
 
 char *output_make(const char *path, struct output *out)
 {
+    // These two come first, since an invalid LAB_LOG or LAB_SEED ends the
+    // program at its first use.
+    log_debug("output", "making %s", path);
+    uint64_t seed = random_seed(); // with LAB_SEED, the same in each job
     bool made;
     char *why = make_outer(path, &made);
     if (why != NULL)
         return why;
     *out = (struct output){
         .path = folder_absolute(NULL, path),
+        .job = random_mix(seed, (uint64_t)clock_now_ms()),
         .made = made,
     };
     why = claim(out);

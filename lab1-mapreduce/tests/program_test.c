@@ -371,6 +371,16 @@ START_TEST(bad_output_folder_is_reported)
 }
 END_TEST
 
+START_TEST(invalid_setting_leaves_no_output)
+{
+    shell_begin("mr");
+    write_text("f0", "one");
+    ck_assert_int_eq(shell_run("LAB_SEED=x mr run --app wc --out a f0"), 2);
+    ck_assert_int_eq(shell_run("LAB_LOG=x mr run --app wc --out b f0"), 2);
+    expect_names("f0 ");
+}
+END_TEST
+
 // Runs a job whose files cannot grow large. What the student's code prints goes
 // through a pipe, and so does not fill the file stderr before the complaint.
 static void expect_no_room(const char *command, int status)
@@ -584,6 +594,8 @@ int main(int argc, char **argv)
         {"II", "unreadable input is reported", unreadable_input_is_reported, 0},
         {"II", "a bad output directory is reported",
          bad_output_folder_is_reported, 0},
+        {"II", "an invalid setting leaves no output",
+         invalid_setting_leaves_no_output, 0},
         {"II", "a full disk is reported", full_disk_is_reported, 20},
         {"II", "lost output is reported", lost_output_is_reported, 0},
         {"II", "mr merge reports a missing part", missing_part_is_reported, 0},
