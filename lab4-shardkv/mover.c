@@ -20,6 +20,8 @@
 
 enum {
     POLL_TICKS = 4, // the pause of the first server between two Queries
+    // A server that has made this many steps in a row is working alone.
+    ALONE_STEPS = 4,
 };
 
 // What there is to fetch from one donor, or to delete there.
@@ -51,6 +53,7 @@ struct mover {
     struct work *work; // one for each donor that has a task, or is busy
 
     int64_t progress_ms; // look: when another server last made progress
+    size_t own_steps;    // the progress that this server has made since then
     uint64_t polled;     // poll_masters: the configuration asked for last
     int64_t poll_ms;     // poll_masters: not asked for again before this time
 };
@@ -105,6 +108,7 @@ static bool is_same_task(const struct shards_task *a,
 struct look {
     struct mover *mover;
     bool by_others; // the state has changed, and no request of ours did that
+    bool by_us;     // a request of ours has led to a new task
 };
 
 // Keeps the first task of each donor: the next one follows when it is done.
@@ -116,7 +120,9 @@ static void add_task(void *look, const struct shards_task *task)
         return;
     if (!is_same_task(&w->task, task)) {
         w->is_new = true;
-        if (!donor_is_busy(w->donor))
+        if (donor_is_busy(w->donor))
+            l->by_us = true;
+        else
             l->by_others = true;
     }
     w->group = config_copy_group(task->donor);
@@ -168,6 +174,8 @@ static bool look(struct mover *m)
         if (w->has_ended)
             donor_finish(w->donor);
     drop_idle_donors(m);
+    if (l.by_us)
+        m->own_steps++;
     return l.by_others;
 }
 
@@ -203,19 +211,22 @@ static bool poll_masters(struct mover *m)
 // True: a configuration got into the log, and there may be more to do at once.
 static bool run_round(struct mover *m, bool is_tick)
 {
-    if (look(m))
+    if (look(m)) {
         m->progress_ms = clock_now_ms();
+        m->own_steps = 0;
+    }
     int64_t wait_ticks = MOVER_TAKEOVER_TICKS * (int64_t)m->rank;
     if (clock_now_ms() < m->progress_ms + wait_ticks * m->transfer.tick_ms)
         return false; // another server is at work
-    // Other servers than the first act once a tick, to notice in between when
-    // another one is at work.
-    if (m->rank > 0 && !is_tick)
+    // Other servers than the first begin with one step a tick, to notice in
+    // between when another one is at work.
+    if (m->rank > 0 && !is_tick && m->own_steps < ALONE_STEPS)
         return false;
     begin_requests(m, is_tick);
     if (!m->all_arrived || !poll_masters(m))
         return false;
     look(m); // this server's own progress: it need not wait
+    m->own_steps++;
     return true;
 }
 
