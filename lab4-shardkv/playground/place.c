@@ -5,6 +5,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 #include "common/runtime/folder.h"
+#include "common/runtime/log.h"
 #include "lab4-shardkv/commands/options.h"
 #include "lab4-shardkv/playground/table.h"
 
@@ -36,7 +37,7 @@ static int make_sockets(const char *folder)
 static int claim_fresh(struct place *p)
 {
     int err = folder_make_fresh("lab4", &p->folder);
-    p->is_new = err == ERR_OK;
+    p->is_temporary = err == ERR_OK;
     return err == ERR_OK
                ? 0
                : complain("cannot make a folder in", folder_of_fresh(), err);
@@ -44,6 +45,8 @@ static int claim_fresh(struct place *p)
 
 int place_claim(struct place *p, const char *wanted)
 {
+    // An invalid LAB_LOG ends the program here, before it has made any file.
+    log_debug("playground", "claiming a directory");
     if (wanted == NULL)
         return claim_fresh(p);
     int err = folder_make(wanted);
@@ -86,9 +89,11 @@ void place_release(struct place *p, const struct table *t)
 {
     if (p->folder == NULL)
         return;
-    if (p->is_new)
+    if (p->is_temporary)
         folder_remove(p->folder);
     else
         remove_known(p, t);
+    if (p->is_new) // it stays if the user has put files there
+        folder_remove_empty(p->folder);
     free(p->folder);
 }

@@ -1,5 +1,5 @@
 // place.h - the directory of a playground, which no other one may use. In the
-// end it is as it was before.
+// end it is as it was before, apart from files that the user has put there.
 //
 // One thread.
 #ifndef LAB4_PLACE_H
@@ -11,7 +11,8 @@ struct table;
 
 struct place {
     char *folder; // NULL: none is claimed
-    bool is_new;  // place_claim has made it: place_release removes it
+    bool is_new;  // place_claim has made it, under the name that was wanted
+    bool is_temporary; // place_claim has made it, and has chosen its name
 };
 
 // Claims the directory `wanted`, which must be empty or not exist; NULL: a new

@@ -249,6 +249,14 @@ START_TEST(a_process_that_cannot_start_is_reported)
 }
 END_TEST
 
+START_TEST(an_invalid_setting_leaves_no_playground)
+{
+    shell_begin("lab4");
+    shell_expect("LAB_LOG=x lab4 cluster --cluster c; echo $?; [ ! -e c ]", 0,
+                 "2\n");
+}
+END_TEST
+
 START_TEST(a_folder_in_use_is_left_alone)
 {
     shell_begin("lab4");
@@ -261,6 +269,19 @@ START_TEST(a_folder_in_use_is_left_alone)
     shell_expect_complaint("cannot make no/where: not found");
     ck_assert_int_eq(shell_run("TMPDIR=/no/where lab4 cluster"), USAGE);
     shell_expect_complaint("cannot make a folder in /no/where: not found");
+}
+END_TEST
+
+// Such as the disk of a server that the user has added.
+START_TEST(the_playground_keeps_the_users_files)
+{
+    const struct table empty = {.count = 0};
+    struct place place = {0};
+    shell_begin("lab4");
+    ck_assert_int_eq(place_claim(&place, "c"), 0);
+    ck_assert_int_eq(shell_run("echo mine >c/f"), 0);
+    place_release(&place, &empty);
+    shell_expect("cat c/f; ls -A c", 0, "mine\nf\n");
 }
 END_TEST
 
@@ -417,8 +438,12 @@ int main(int argc, char **argv)
          LIMIT_S},
         {"4b", "a process that cannot start is reported",
          a_process_that_cannot_start_is_reported, LIMIT_S},
+        {"4b", "an invalid setting leaves no playground",
+         an_invalid_setting_leaves_no_playground, LIMIT_S},
         {"4b", "a folder in use is left alone", a_folder_in_use_is_left_alone,
          0},
+        {"4b", "the playground keeps the user's files",
+         the_playground_keeps_the_users_files, 0},
         {"4b", "incoming shards are listed by donor",
          incoming_shards_are_listed_by_donor, 0},
         {"4b", "a folder has one playground", a_folder_has_one_playground,
