@@ -7,6 +7,7 @@
 #include "common/program/program.h"
 #include "common/rpc/node.h"
 #include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/disk.h"
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
@@ -16,6 +17,8 @@
 enum {
     ASK_MS = 5000,        // the timeout of `lab5 kv`
     IDENTITY_BYTES = 256, // enough for a disk's identity: name and peers
+    TURN_MS = 60 * 1000,  // for other servers to finish their start
+    LOOK_MS = 5,
 };
 
 struct options {
@@ -65,6 +68,80 @@ static int open_own_disk(const struct options *o, const char *name,
     return wrong == NULL ? 0 : program_complain(&lab5, EXIT_USAGE, wrong);
 }
 
+// --- Servers that were started by hand must agree on --peers ----------------
+//
+// Otherwise their vectors number the servers differently, and writes are lost.
+// The directory sock/.peers has each server's list, and one server at a time
+// uses it. A running server keeps the directory sock/.peers-NAME open.
+
+struct roll {
+    char *path;
+    struct disk *lists;
+    const char *name, *peers; // of the server that wants to start
+    char *wrong;              // owned; NULL: no conflict so far
+};
+
+static int lock_name(const struct roll *r, const char *name, struct disk **out)
+{
+    char *path = xasprintf("%s-%s", r->path, name);
+    int err = disk_open(path, out);
+    free(path);
+    return err;
+}
+
+static void compare_peers(void *roll, const char *name)
+{
+    struct roll *r = roll;
+    struct disk *lock = NULL;
+    bool runs = lock_name(r, name, &lock) == ERR_BUSY;
+    disk_close(lock);
+    struct buf list;
+    buf_init(&list, IDENTITY_BYTES);
+    if (runs && r->wrong == NULL && disk_get(r->lists, name, &list) == ERR_OK) {
+        char *peers =
+            xasprintf("%.*s", (int)list.size, (const char *)list.data);
+        bool is_peer =
+            node_rank(name, r->peers) >= 0 || node_rank(r->name, peers) >= 0;
+        if (is_peer && strcmp(peers, r->peers) != 0)
+            r->wrong = xasprintf("%s runs among %s, but %s would run among %s; "
+                                 "peers need the same --peers",
+                                 name, peers, r->name, r->peers);
+        free(peers);
+    }
+    buf_release(&list);
+}
+
+// Returns 0, or prints an error and returns the exit status. The caller closes
+// *lock after the server has stopped.
+static int enter_roll(struct node *node, const char *peers, struct disk **lock)
+{
+    struct roll r = {.path = node_shared_path(node, ".peers"),
+                     .name = node_name(node),
+                     .peers = peers};
+    if (r.path == NULL) // under a harness
+        return 0;
+    int64_t deadline_ms = clock_now_ms() + TURN_MS;
+    int err = disk_open(r.path, &r.lists);
+    while (err == ERR_BUSY && clock_now_ms() < deadline_ms &&
+           process_interrupted() == 0) {
+        clock_sleep_ms(LOOK_MS);
+        err = disk_open(r.path, &r.lists);
+    }
+    if (err == ERR_OK)
+        err = disk_list(r.lists, compare_peers, &r);
+    // If this name is running already, its disk or its socket refuses us.
+    if (err == ERR_OK && r.wrong == NULL &&
+        lock_name(&r, r.name, lock) == ERR_OK)
+        err = disk_put(r.lists, r.name, slice_text(peers));
+    if (err != ERR_OK && r.wrong == NULL)
+        r.wrong = xasprintf("%s: %s", r.path, err_text(err));
+    disk_close(r.lists);
+    free(r.path);
+    return r.wrong == NULL ? 0 : program_complain(&lab5, EXIT_USAGE, r.wrong);
+}
+
+// --- The commands ------------------------------------------------------------
+
 static int by_name(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
@@ -103,11 +180,15 @@ static int command_kvd(const struct arguments *arguments)
     for (unsigned i = 0; i < spec.count; i++)
         end = stpcpy(stpcpy(end, i > 0 ? "," : ""), spec.names[i]);
     int status = program_join(&lab5, o->cluster, o->name, &spec.node);
+    struct disk *lock = NULL;
+    if (status == 0) // before a new disk records these peers
+        status = enter_roll(spec.node, sorted, &lock);
     if (status == 0)
         status = open_own_disk(o, o->name, sorted, &spec.disk);
     if (status == 0)
         status = run_server(o, &spec);
     disk_close(spec.disk);
+    disk_close(lock);
     node_close(spec.node);
     free(names);
     return status;

@@ -110,6 +110,15 @@ def test_bad_input_is_refused(kv, kvd, scratch):
     )
 
 
+@pytest.mark.parametrize("name, peers", (("s2", "s2,s3"), ("s4", "s1,s4")))
+def test_a_server_with_other_peers_is_refused(kv, kvd, name, peers):
+    with kvd("s1"):
+        said = kv("--name", name, "--peers", peers, command="kvd", status=2)
+        assert f"s1 runs among s1,s2,s3, but {name} would run among {peers}" in said
+        with kvd("s2"):  # the refused start has not claimed the disk
+            pass
+
+
 @pytest.mark.parametrize("loss", ("older copy", "journal deleted"))
 @pytest.mark.parametrize("put_first", (False, True))
 def test_a_restored_disk_recovers_or_stops(kv, kvd, scratch, capfd, loss, put_first):
