@@ -9,6 +9,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/log.h"
 #include "common/runtime/process.h"
+#include "common/runtime/random.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/guard/records.h"
 #include "lab3-paxos/guard/survey.h"
@@ -141,6 +142,23 @@ static char *check_options(const struct entry *e)
                      e->me.record.setup));
 }
 
+// No client would find such a server, but it would take over its group's data.
+static char *check_joined_names(struct entry *e)
+{
+    const struct record *me = &e->me.record;
+    if (!me->is_part || e->me.brings_log)
+        return NULL;
+    char *joined = records_used_servers(&e->records, me->group);
+    char *why = NULL;
+    if (joined != NULL && joined[0] != '\0' &&
+        !survey_share_name(joined, me->peers))
+        why = xasprintf("`%s` has joined as %s, but %s would run among %s; "
+                        "start that group under the names in its Join",
+                        me->group, joined, me->name, me->peers);
+    free(joined);
+    return why;
+}
+
 static char *check_restart(const struct entry *e)
 {
     if (e->group.own == NULL)
@@ -162,6 +180,14 @@ static char *check_empty_disk(const struct entry *e)
     const char *disk = e->spec->log->disk;
     if (e->spec->log->ran_before || (g->own == NULL && !g->is_inherited))
         return NULL;
+    // Only a quorum of logs can bring an empty server back.
+    size_t known = g->running + g->logs - g->presumed;
+    if (g->presumed > 0 && 2 * known <= g->size)
+        return advise_afresh(
+            e, xasprintf("the group of %s has run with version 8.0, but --disk "
+                         "%s is empty; give it its disk, or first start the "
+                         "servers that have theirs, or",
+                         name, disk));
     if (g->own == NULL)
         return xasprintf("the group of %s has run before, but --disk %s is "
                          "empty; give it its disk, or add --start again if it "
@@ -232,6 +258,8 @@ static char *judge(struct entry *e)
     why = explain_error(&e->records);
     if (why == NULL)
         why = check_options(e);
+    if (why == NULL)
+        why = check_joined_names(e);
     // STAFF BEGIN raft
     if (why == NULL && e->me.record.has_disk)
         return check_disk(e);
@@ -292,6 +320,11 @@ int guard_enter(const struct program *p, struct node *n,
     struct entry e = {.spec = spec};
     if (!records_open(&e.records, n))
         return 0;
+    // An invalid LAB_LOG or LAB_SEED ends the program at its first use. That
+    // must come before the record, or the server could not start again.
+    log_debug("guard", "reading the records in %s", e.records.path);
+    if (!node_is_tested(n))
+        random_seed();
     record_init(&e.me.record, node_name(n), spec);
     char *why = judge(&e);
     if (why == NULL)

@@ -17,6 +17,8 @@
 //    from those of its group, if that lives and may have data.
 //  - A group that does not live starts afresh, unless it may have data on which
 //    a living group relies.
+//  - A server is refused if its group has joined under other names than those
+//    of its peers.
 // STAFF BEGIN raft
 //  - A disk is refused if it belongs to another server or group, or if its
 //    server has moved on to another disk.
@@ -59,6 +61,15 @@ void guard_leave(struct guard *g);
 
 // Call this before `group` can get data. Returns ERR_OK, or an error of disk.h.
 int guard_use(struct node *n, const char *group);
+// The same for a group that joins as `servers`: names with commas between.
+int guard_use_as(struct node *n, const char *group, const char *servers);
+
+// Returns why `group` must not join for the first time as `servers` (owned): it
+// lives under other names; or one of these servers runs in another group, and
+// the group `service` is used, so that there may be data to strand. Otherwise,
+// and in doubt, returns NULL.
+char *guard_check_names(struct node *n, const char *group, const char *servers,
+                        const char *service);
 
 // Whether `group` can never have a quorum again, because too many of its
 // servers have lost their state, and it cannot start afresh. In doubt: false.

@@ -40,18 +40,24 @@ static const Shard__Group *find_replaced(const struct master *m,
     return 2 * known > group->n_servers ? NULL : first;
 }
 
-// A Join of no group is refused as well, so master_apply records the refusal in
-// the session, or finds there that the Join is a retry. Takes `reason`.
+void gids_explain(Shard__MasterAnswer *answer, char *reason)
+{
+    if (reason != NULL && answer != NULL &&
+        answer->status == SHARD__MASTER_STATUS__BAD_GROUP &&
+        answer->reason[0] == '\0')
+        answer->reason = reason;
+    else
+        free(reason);
+}
+
+// Takes `reason`.
 static Shard__MasterAnswer *
 refuse(struct master *m, const Shard__MasterOperation *join, char *reason)
 {
     Shard__MasterOperation empty = *join;
     empty.n_groups = 0;
     Shard__MasterAnswer *answer = master_apply(m, &empty);
-    if (answer != NULL && answer->status == SHARD__MASTER_STATUS__BAD_GROUP)
-        answer->reason = reason;
-    else
-        free(reason);
+    gids_explain(answer, reason);
     return answer;
 }
 

@@ -18,4 +18,9 @@
 Shard__MasterAnswer *gids_apply(struct master *m,
                                 const Shard__MasterOperation *operation);
 
+// To refuse a Join, a master runs it without its groups. Then master_apply
+// records BAD_GROUP in the session, or finds there that the Join is a retry.
+// This adds `reason`, which it takes, to such a refusal. Both may be NULL.
+void gids_explain(Shard__MasterAnswer *answer, char *reason);
+
 #endif

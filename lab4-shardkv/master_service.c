@@ -1,6 +1,7 @@
 #include "lab4-shardkv/master_service.h"
 
 #include "common/rpc/server.h"
+#include "lab4-shardkv/gids.h"
 
 static void serve(Shard__Master_Service *service,
                   const Shard__MasterOperation *request, Shard__MasterKind kind,
@@ -12,8 +13,12 @@ static void serve(Shard__Master_Service *service,
     op.checks_gids = kind == SHARD__MASTER_KIND__JOIN;
     op.stopped_gid = members_find_stopped(rpc_call_node(call), &op);
     op.base.n_unknown_fields = 0;
+    char *mistake = members_check_names(rpc_call_node(call), &op);
+    if (mistake != NULL) // the log refuses it, unless it is a retry (gids.h)
+        op.n_groups = 0;
     Shard__MasterAnswer *answer =
         s->serve(s->owner, &op, rpc_call_deadline_ms(call));
+    gids_explain(answer, mistake);
     if (answer == NULL)
         return;
     if (members_record(&s->members, rpc_call_node(call), answer->config))

@@ -28,12 +28,17 @@ struct members_cache {
     _Atomic uint64_t gids[MEMBERS_CACHED]; // each at its index modulo the size
 };
 
-// `n` is the master's node, and any thread may call these two. They do nothing
+// `n` is the master's node, and any thread may call these. They do nothing
 // for a master that shares its process, as in a unit test.
 
 // A gid of this Join whose servers have lost their log; 0 if there is none.
 uint64_t members_find_stopped(struct node *n,
                               const Shard__MasterOperation *operation);
+
+// A Join cannot be undone, since shards move at once. Returns why this one
+// seems mistyped (owned), or NULL. Servers that have not started yet may join.
+char *members_check_names(struct node *n,
+                          const Shard__MasterOperation *operation);
 
 // Records the groups of a configuration, which may be NULL. Returns false,
 // after logging the error, if the configuration must not be handed out.

@@ -167,28 +167,45 @@ bool records_is_running(const struct records *r, const struct record *server)
 
 // --- Used groups -----------------------------------------------------------
 
-bool records_is_used(struct records *r, const char *group)
+// The file holds GROUP=SERVERS. Version 9.0 wrote only GROUP.
+char *records_used_servers(struct records *r, const char *group)
 {
     if (r->err != ERR_OK)
-        return true;
+        return NULL;
     char key[DISK_NAME_MAX];
     make_key(key, USE, group);
     struct buf bytes;
     buf_init(&bytes, RECORD_TEXT_SIZE);
     int err = disk_get(r->directory, key, &bytes);
+    size_t start = strlen(group) + 1;
+    char *servers = NULL;
+    if (err == ERR_OK && bytes.size > start)
+        servers = xasprintf("%.*s", (int)(bytes.size - start),
+                            (const char *)bytes.data + start);
+    else if (err == ERR_OK)
+        servers = xstrdup("");
+    else if (err != ERR_NOT_FOUND)
+        r->err = err;
     buf_release(&bytes);
-    if (err == ERR_NOT_FOUND)
-        return false;
-    r->err = err;
-    return true;
+    return servers;
 }
 
-void records_add_use(struct records *r, const char *group)
+bool records_is_used(struct records *r, const char *group)
+{
+    char *servers = records_used_servers(r, group);
+    bool is_used = servers != NULL || r->err != ERR_OK;
+    free(servers);
+    return is_used;
+}
+
+void records_add_use(struct records *r, const char *group, const char *servers)
 {
     char key[DISK_NAME_MAX];
     make_key(key, USE, group);
+    char text[RECORD_TEXT_SIZE];
+    snprintf(text, sizeof text, "%s=%s", group, servers);
     if (r->err == ERR_OK)
-        r->err = disk_put(r->directory, key, slice_text(group));
+        r->err = disk_put(r->directory, key, slice_text(text));
 }
 
 static void remove_use(void *records, const char *key)

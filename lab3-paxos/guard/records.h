@@ -72,7 +72,10 @@ bool records_is_running(const struct records *r, const struct record *server);
 
 // The groups for which guard_use was called.
 bool records_is_used(struct records *r, const char *group);
-void records_add_use(struct records *r, const char *group);
+void records_add_use(struct records *r, const char *group, const char *servers);
+// The `servers` of that call, owned; "": unknown. NULL if the group is not
+// used, or after an error.
+char *records_used_servers(struct records *r, const char *group);
 void records_remove_uses(struct records *r);
 
 #endif

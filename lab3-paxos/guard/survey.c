@@ -1,8 +1,10 @@
 // survey.c - see survey.h.
 #include "lab3-paxos/guard/survey.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/runtime/alloc.h"
 // STAFF BEGIN raft
 #include "lab3-paxos/raft/guard_disk.h"
 // STAFF END
@@ -12,6 +14,16 @@ static bool are_peers(const struct record *a, const struct record *b)
 {
     return node_rank(a->name, b->peers) >= 0 ||
            node_rank(b->name, a->peers) >= 0;
+}
+
+bool survey_share_name(const char *some, const char *others)
+{
+    char *copy = xstrdup(some);
+    bool shares = false;
+    for (char *rest = copy; rest != NULL && !shares;)
+        shares = node_rank(strsep(&rest, ","), others) >= 0;
+    free(copy);
+    return shares;
 }
 
 bool survey_is_member(const struct applicant *a, const struct record *server)
@@ -63,11 +75,15 @@ static void count_member(struct survey *s, const struct applicant *a,
         s->logs++;
     else
         s->lost++;
+    if (keeps_log && member->origin == ORIGIN_UNKNOWN)
+        s->presumed++;
     if (is_applicant(a, member)) {
         s->own = member;
         s->own_has_log = keeps_log;
     }
     s->size = count_names(member->peers);
+    if (is_running || keeps_log)
+        s->living = member;
     if (member->origin == ORIGIN_FOUNDER && (is_running || keeps_log))
         s->founder = member;
     s->is_inherited |=

@@ -93,6 +93,55 @@ START_TEST(other_servers_cannot_take_a_gid)
 }
 END_TEST
 
+START_TEST(a_mistyped_join_is_refused)
+{
+    expect("try() { lab4 admin $o \"$@\" 2>&1 | grep -o 'lab4: [^;]*'; }\n"
+           "start m1 masterd; admin join 1=a1\n"
+           "start b1 shardkvd --peers b1,b2,b3 --gid 2\n"
+           "try join 2=c1,c2,c3; try join 3=b1,b2,b3\n"
+           "lab4 admin $o join 2=b2,b3 | grep -o 'configuration 2'\n",
+           "lab4: refused: b1 was started as `shardkvd --gid 2` among "
+           "b1,b2,b3, but the Join names c1,c2,c3\n"
+           "lab4: refused: b1 runs as `shardkvd --gid 2`, not as `shardkvd "
+           "--gid 3`\n"
+           "configuration 2\n");
+}
+END_TEST
+
+START_TEST(a_late_group_needs_the_names_of_its_join)
+{
+    expect("start m1 masterd; admin join 2=c1\n"
+           "refused b1 shardkvd --peers b1 --gid 2\n"
+           "start c1 shardkvd --peers c1 --gid 2\n",
+           "lab4: `shardkvd --gid 2` has joined as c1, but b1 would run among "
+           "b1\n"
+           "1\n");
+}
+END_TEST
+
+// Otherwise the second Put would count as a retry of the first.
+START_TEST(typed_commands_ignore_the_seed)
+{
+    expect("export LAB_SEED=7\n"
+           "start m1 masterd; start a1 shardkvd --peers a1 --gid 1\n"
+           "admin join 1=a1; admin leave 1; admin join 1=a1\n"
+           "lab4 admin $o query | grep -o 'configuration [0-9]*'\n"
+           "for v in lear john; do lab4 kv $o put king $v || exit; done\n"
+           "lab4 kv $o get king\n",
+           "configuration 3\njohn\n");
+}
+END_TEST
+
+START_TEST(an_invalid_setting_costs_no_server)
+{
+    expect("o=\"$o --masters m1,m2,m3\"; start m1 masterd\n"
+           "LAB_SEED=x lab4 masterd $o --name m2 >&2; echo $?\n"
+           "LAB_LOG=x lab4 masterd $o --name m3 >&2; echo $?\n"
+           "start m2 masterd; start m3 masterd\n",
+           "2\n2\n");
+}
+END_TEST
+
 START_TEST(a_restarted_master_is_refused)
 {
     expect(
@@ -206,6 +255,14 @@ int main(int argc, char **argv)
          a_group_without_data_may_restart, LIMIT_S},
         {"4b", "other servers cannot take a gid",
          other_servers_cannot_take_a_gid, LIMIT_S},
+        {"4b", "a mistyped Join is refused", a_mistyped_join_is_refused,
+         LIMIT_S},
+        {"4b", "a late group needs the names of its Join",
+         a_late_group_needs_the_names_of_its_join, LIMIT_S},
+        {"4b", "typed commands ignore LAB_SEED", typed_commands_ignore_the_seed,
+         LIMIT_S},
+        {"4a", "an invalid setting costs no server",
+         an_invalid_setting_costs_no_server, LIMIT_S},
         {"4a", "a restarted master is refused", a_restarted_master_is_refused,
          LIMIT_S},
         {"4b", "a peer with another gid is refused",

@@ -77,7 +77,28 @@ def test_the_records_of_release_8_keep_an_emptied_server_out(programs, scratch):
     s1, s2, s3 = STORED["lab3"]
     with stored_cluster(programs, "8.0", "lab3", scratch) as cluster:
         cluster.delete(s1.disk)
-        assert "add --start again" in cluster.start(s1)
+        assert "first start the servers that have theirs" in cluster.start(s1)
         for server in replace(s1, start_again=True), s3, s2:
             assert cluster.start(server) is None
         expect_values(cluster)
+
+
+def test_a_quorum_of_release_8_disks_lets_a_server_rejoin(programs, scratch):
+    s1, s2, s3 = STORED["lab3"]
+    with stored_cluster(programs, "8.0", "lab3", scratch) as cluster:
+        cluster.delete(s1.disk)
+        for server in s3, s2:
+            assert cluster.start(server) is None
+        assert "add --start again" in cluster.start(s1)
+
+
+def test_a_cluster_of_release_8_without_disks_starts_afresh(programs, scratch):
+    with stored_cluster(programs, "8.0", "lab3", scratch) as cluster:
+        for server in STORED["lab3"]:
+            cluster.delete(server.disk)
+        for server in STORED["lab3"]:
+            assert "delete their disks and c/sock/.guard" in cluster.start(server)
+        cluster.delete("c/sock/.guard")
+        for server in STORED["lab3"]:
+            assert cluster.start(server) is None
+        cluster.kv("put", "king", "lear")
