@@ -11,6 +11,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/log.h"
 #include "common/runtime/process.h"
+#include "common/runtime/race_notes.h"
 #include "common/runtime/self.h"
 
 enum {
@@ -82,6 +83,7 @@ int clerks_main(const char *folder, const char *names,
                 const struct clerks_kind *kind, const void *arg)
 {
     process_interrupted(); // from now on we end in order
+    RACE_NOTE(race_note_clerks);
     struct home *h = xcalloc(1, sizeof *h);
     h->kind = kind;
     int status = EXIT_USAGE;

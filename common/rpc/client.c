@@ -19,6 +19,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/log.h"
 #include "common/runtime/postmortem.h"
+#include "common/runtime/race_notes.h"
 #include "common/runtime/stack.h"
 #include "common/runtime/unlocked.h"
 
@@ -480,6 +481,8 @@ static size_t gather(struct node *n, const char *const *to, size_t count,
                      void *arg, const void *caller)
 {
     check_peers(to, count);
+    for (size_t i = 0; i < count; i++)
+        RACE_NOTE(race_note_string, to[i]);
     struct gather g;
     g.asking.place = stack_place(caller);
     g.method = method;

@@ -8,6 +8,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/hint.h"
 #include "common/runtime/postmortem.h"
+#include "common/runtime/race_notes.h"
 #include "common/runtime/self.h"
 #include "common/runtime/world.h"
 
@@ -214,6 +215,7 @@ void misuse_check_message(const char *function, const ProtobufCMessage *message,
     misuse_check_type(function, message, type);
     postmortem_packing = name_of(message);
     check_fields(message);
+    RACE_NOTE(race_note_message, message);
     postmortem_packing = NULL;
 }
 

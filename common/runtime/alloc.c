@@ -8,6 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/runtime/fill.h"
+#include "common/runtime/sanitizer.h"
+
 #ifdef NDEBUG
 #error "asserts are part of this program: build without NDEBUG"
 #endif
@@ -33,6 +36,10 @@ void *xmalloc(size_t size)
     void *data = malloc(at_least_one(size));
     if (data == NULL)
         out_of_memory(size);
+#ifndef __OPTIMIZE__ // the simulation's own malloc fills its blocks
+    if (!RUNNING_ON_VALGRIND)
+        memset(data, FILL_BYTE, size < FILL_MAX ? size : FILL_MAX);
+#endif
     return data;
 }
 

@@ -17,6 +17,7 @@
 
 #include "common/runtime/buf.h"
 #include "common/runtime/output.h"
+#include "common/runtime/race_notes.h"
 #include "common/runtime/self.h"
 
 // The smaller, the more urgent.
@@ -165,6 +166,7 @@ static void log_line(enum level level, const char *topic, const char *format,
     if (!print_it && !trace_it)
         return;
 
+    RACE_NOTE(race_note_format, format, arguments);
     char line[LOG_LINE_MAX];
     size_t size = format_line(line, topic, format, arguments);
     if (trace_it)

@@ -12,8 +12,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "common/runtime/fill.h"
 #include "common/runtime/postmortem.h"
 #include "common/runtime/sanitizer.h"
+#include "common/runtime/sim/race.h"
 
 static bool reuses;
 static bool ran_out;
@@ -241,6 +243,8 @@ static void *allocate(size_t size, bool *fresh)
     }
     *b = (struct head){size, (uint16_t) class, (uint16_t)current, IN_USE};
     h->used += size;
+    if (current != HEAP_TEST && !*fresh)
+        race_forget(b + 1, size_of(class));
     return b + 1;
 }
 
@@ -387,10 +391,24 @@ size_t sim_heap_block_size(const void *p)
 
 // --- What the program calls -------------------------------------------------
 
+// What an earlier use has left in a block may be an address, which differs from
+// run to run. A large new block stays untouched, so it takes no memory yet.
+static void fill(void *p, size_t size, bool fresh)
+{
+    if (current == HEAP_TEST)
+        return;
+    if ((fresh || size >= GIVEN_BACK) && size > FILL_MAX)
+        size = FILL_MAX;
+    memset(p, FILL_BYTE, size);
+}
+
 void *malloc(size_t size)
 {
     bool fresh;
-    return allocate(size, &fresh);
+    void *p = allocate(size, &fresh);
+    if (p != NULL)
+        fill(p, size, fresh);
+    return p;
 }
 
 void free(void *p)
@@ -437,6 +455,7 @@ void *realloc(void *old, size_t size)
         size <= size_of(b->class)) {
         heaps[current].used += size - had;
         b->size = size;
+        fill((char *)old + had, size - had, false);
         return old;
     }
     void *p = malloc(size);
@@ -463,6 +482,7 @@ void *memalign(size_t alignment, size_t size)
     char *p = allocate(size + unit, &fresh);
     if (p == NULL)
         return NULL;
+    fill(p, size + unit, fresh);
     size_t offset = round_up((uintptr_t)p + 1, unit) - (uintptr_t)p;
     struct head *b = (struct head *)(void *)(p + offset) - 1;
     *b = (struct head){.size = offset, .state = ALIGNED};

@@ -5,7 +5,8 @@
 // whatever its code has forgotten or had no time to free, as that of a process
 // does. Heaps lie at fixed addresses, so that a node's pointers are the same
 // in each run; where the address space is too small for that, the system
-// places them. A double or invalid free aborts, as it does in glibc.
+// places them. A double or invalid free aborts, as it does in glibc. A node's
+// new memory is filled with a pattern (fill.h).
 //
 // With AddressSanitizer, ThreadSanitizer or valgrind malloc is theirs: there
 // are no heaps then, and what a killed node had is lost.

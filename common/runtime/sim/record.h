@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "common/runtime/sim/plan.h"
+#include "common/runtime/sim/race/findings.h"
 
 enum {
     RECORD_EVENTS_MAX = 1 << 18, // those beyond are not kept
@@ -39,6 +40,7 @@ struct sim_record {
     char marks[RECORD_MARKS_MAX][RECORD_MARK_BYTES];
     char stuck[RECORD_STUCK_BYTES]; // why it lawfully stands still; "": it
                                     // does not
+    struct race_findings races;
     struct plan_event events[RECORD_EVENTS_MAX];
     struct plan_event offers[RECORD_OFFERS_MAX]; // in their order
 };

@@ -50,6 +50,7 @@ struct process {
     char *output;  // the file for what it prints, owned; NULL: none
     int output_fd; // 0: not opened yet; -1: closed
     struct sim_libc libc;
+    struct race_node *race; // NULL: the race check does not watch it
 };
 
 // Ready or running, waiting, to be joined.
@@ -103,6 +104,7 @@ struct thread {
     uint64_t who_keys[SIM_CALLS];
 
     struct sim_libc_thread libc;
+    struct race_thread *race; // NULL: the race check does not watch it
 };
 
 struct thread *sim_thread(void); // who runs

@@ -5,6 +5,7 @@
 
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "common/runtime/sim/race.h"
 #include "common/runtime/sim/record.h"
 #include "common/runtime/sim/sim.h"
 
@@ -26,6 +27,7 @@ void thread_join(struct thread *t)
     while (t->state != THREAD_DONE)
         sim_wait(t, CLOCK_NEVER, "the end of a thread",
                  __builtin_return_address(0));
+    race_thread_joined(t);
     sim_thread_free(t);
 }
 

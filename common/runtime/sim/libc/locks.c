@@ -11,6 +11,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/sim/libc/libc_private.h"
 #include "common/runtime/sim/peek.h"
+#include "common/runtime/sim/race.h"
 #include "common/runtime/sim/waits.h"
 
 // A mutex or an rwlock. Zeroed, it is free.
@@ -74,6 +75,8 @@ static int acquire(struct lock *l, enum use use, int64_t deadline_ns,
     }
     if (is_mine(l) && (use != USE_MUTEX || l->type == PTHREAD_MUTEX_ERRORCHECK))
         return EDEADLK;
+    if (use != USE_READ && deadline_ns == CLOCK_NEVER)
+        race_lock_wanted(l, where);
     while (!is_available(l, use)) {
         if (deadline_ns <= sim_now_ns())
             return ETIMEDOUT;
@@ -84,10 +87,16 @@ static int acquire(struct lock *l, enum use use, int64_t deadline_ns,
         l->holder = sim_thread()->id;
         l->place = where;
     }
-    if (use == USE_READ)
+    // Readers come after earlier writers, but not after each other.
+    if (use == USE_READ) {
         l->readers++;
-    else
-        l->depth = 1;
+        race_acquire(l);
+        return 0;
+    }
+    l->depth = 1;
+    race_lock_taken(l, where);
+    if (use == USE_WRITE)
+        race_acquire(&l->readers);
     return 0;
 }
 
@@ -102,8 +111,12 @@ static int release(struct lock *l, const void *where)
         return 0;
     }
     l->depth = 0;
-    if (l->readers > 0)
+    if (l->readers > 0) {
         l->readers--;
+        race_release(&l->readers);
+    } else {
+        race_lock_released(l);
+    }
     if (l->readers == 0 || l->holder == sim_thread()->id)
         l->holder = 0;
     sim_wake_all(l);
@@ -146,6 +159,7 @@ static int unlock(void *object, const void *where)
 static int init_lock(void *object, int type)
 {
     *(struct lock *)object = (struct lock){.type = type};
+    race_lock_created(object);
     return 0;
 }
 

@@ -8,6 +8,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/sim/libc/libc_private.h"
 #include "common/runtime/sim/peek.h"
+#include "common/runtime/sim/race.h"
 
 // Returns 0, or ETIMEDOUT.
 static int take(int *count, int64_t deadline_ns, const char *what,
@@ -20,6 +21,7 @@ static int take(int *count, int64_t deadline_ns, const char *what,
         sim_wait(count, deadline_ns, what, where);
     }
     --*count;
+    race_acquire(count);
     return 0;
 }
 
@@ -27,6 +29,7 @@ static int give(int *count, const void *where)
 {
     sim_peek_abandon();
     ++*count;
+    race_release(count);
     sim_wake_one(count);
     sim_yield(CALL_UNLOCK, where);
     sim_stall(CALL_UNLOCK, where);
@@ -152,10 +155,13 @@ int __wrap_pthread_barrier_wait(pthread_barrier_t *object)
 {
     struct barrier *b = (struct barrier *)object;
     sim_yield(CALL_LOCK, CALLER);
+    race_release(b);
     if (++b->arrived < b->needed) {
         sim_wait(b, CLOCK_NEVER, "a barrier", CALLER);
+        race_acquire(b);
         return 0;
     }
+    race_acquire(b);
     b->arrived = 0;
     sim_wake_all(b);
     return PTHREAD_BARRIER_SERIAL_THREAD;

@@ -13,6 +13,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/sim/libc/libc_private.h"
 #include "common/runtime/sim/peek.h"
+#include "common/runtime/sim/race.h"
 
 enum {
     FIRST_PID = 1 << 22, // above every real process or thread id
@@ -226,6 +227,7 @@ static int join(pthread_t handle, int64_t deadline_ns, void **result,
         *result = t->libc.result;
     if (status != NULL)
         *status = t->libc.status;
+    race_thread_joined(t);
     sim_thread_free(t);
     return 0;
 }
@@ -293,11 +295,13 @@ static void run_once(pthread_once_t *once, void (*fn)(void), const void *where)
     enum { RUNNING = PTHREAD_ONCE_INIT + 1, DONE };
     while (*once == RUNNING)
         sim_wait(once, CLOCK_NEVER, "pthread_once", where);
+    race_acquire(once);
     if (*once == DONE)
         return;
     sim_peek_abandon(); // `fn` might abandon it, and leave the state RUNNING
     *once = RUNNING;
     fn();
+    race_release(once);
     *once = DONE;
     sim_wake_all(once);
 }
