@@ -28,8 +28,6 @@ $(foreach NAME,CPPFLAGS CFLAGS LDFLAGS,$(eval $(ignore_environment)))
 FLAGS.debug    := -O0
 FLAGS.release  := -O2
 FLAGS.asan     := -O1 -fsanitize=address,undefined -fno-sanitize-recover=all
-# For `make points`. The grader does not deduct for undefined behavior.
-FLAGS.memory   := -O1 -fsanitize=address
 FLAGS.tsan     := -O1 -fsanitize=thread
 # With SANITIZE=1, one test run measures coverage and checks for memory errors.
 FLAGS.coverage := $(if $(SANITIZE),$(FLAGS.asan),-O0) \
@@ -117,7 +115,12 @@ endif
 TLS.x86_64  := -mtls-dialect=gnu
 TLS.aarch64 := -mtls-dialect=trad
 TLS = $(call once,TLS,$(call if_known,$(TLS.$(MACHINE))))
-$(OUT)/lab% $(OUT)/common/kv/% $(OUT)/common/compat/%: OWN_CFLAGS = $(LAB_CFLAGS) $(TLS) $(HOOKS)
+$(OUT)/lab% $(OUT)/common/kv/% $(OUT)/common/compat/%: OWN_CFLAGS = $(LAB_CFLAGS) $(TLS) $(HOOKS) $(FILLS)
+# Local variables start with a pattern (common/runtime/fill.h); `make valgrind` sets FILL=.
+ifeq ($(VARIANT),debug)
+FILL = $(call once,FILL,$(call if_known,-ftrivial-auto-var-init=pattern))
+endif
+FILLS = $(if $(findstring /tests/,$<),,$(FILL))
 # A lab's file gets the prototypes of strlcpy and the like, unless it does not compile
 # with them: it may have a function of its own with such a name. To save time, this is
 # tried only if some lab mentions one of the names.
@@ -126,7 +129,7 @@ MAY_CALL_NEWER  = $(call once,MAY_CALL_NEWER,grading/make/newer-libc mentioned $
 TRY_PROTOTYPES  = $$($(COMPILE) -o $@ $< $(NEWER_LIBC) -w -fsyntax-only 2>/dev/null && echo $(NEWER_LIBC))
 $(OUT)/lab% $(OUT)/common/kv/%: private PROTOTYPES = $(if $(MAY_CALL_NEWER),$(TRY_PROTOTYPES))
 # With a sanitizer, optimizing a lab's scenarios takes longer than it saves.
-ifneq ($(filter asan memory tsan coverage,$(VARIANT)),)
+ifneq ($(filter asan tsan coverage,$(VARIANT)),)
 $(OUT)/lab%_test.o: private BASE_CFLAGS += -O0
 endif
 
@@ -138,6 +141,19 @@ $(OUT)/lab%: HOOKS := $(if $(LOCKED),-finstrument-functions)
 $(LOCKED:%=$(OUT)/%.o): HOOKS :=
 $(OUT)/common/runtime/recent.o: OWN_CFLAGS = $(SHARED_CFLAGS) -O2 -g0
 endif
+
+# A debug build compiles a lab's files twice more, without repeating their warnings.
+# NAME.race.o, for the simulation, has the hooks of common/runtime/sim/race.h.
+ifeq ($(findstring clang,$(CC)),clang)
+RACE_OPTIONS := -mllvm -tsan-instrument-func-entry-exit=0 -mllvm -tsan-distinguish-volatile=1
+else
+RACE_OPTIONS := --param=tsan-instrument-func-entry-exit=0 --param=tsan-distinguish-volatile=1
+endif
+RACE_CFLAGS := -fsanitize=thread -U__SANITIZE_THREAD__ $(RACE_OPTIONS) -w
+# NAME.checked.o is for the memory check. The three exceptions are harmless on our
+# processors, and correct solutions have them: memcpy(to, NULL, 0), for one.
+SANITIZERS     := -fsanitize=address,undefined
+CHECKED_CFLAGS := $(SANITIZERS) -fno-sanitize=nonnull-attribute,pointer-overflow,alignment -w
 
 # The sources of liblinear-history, which bindings link into shared objects.
 SHARED_CFLAGS := -fPIC -fno-semantic-interposition
@@ -152,6 +168,8 @@ endif
 $(OUT)/common/runtime/sim/% $(OUT)/common/rpc/sim%: OWN_CFLAGS = $(SIM_CFLAGS)
 $(OUT)/grading/harness/trace/%: OWN_CFLAGS = $(SIM_CFLAGS)
 $(OUT)/common/runtime/random.%: OWN_CFLAGS = $(SIM_CFLAGS) $(SHARED_CFLAGS)
+# gdb's `step` must not enter the functions that a lab calls for the race check.
+$(OUT)/common/runtime/sim/race/hooks.o $(OUT)/common/runtime/sim/race/wrappers.o: OWN_CFLAGS = $(SIM_CFLAGS) -g0
 # run-tests links these two, and a student's first test should not wait for the optimizer.
 $(OUT)/common/runtime/sim/plan.% $(OUT)/common/runtime/sim/record.%: OWN_CFLAGS =
 
@@ -159,4 +177,4 @@ $(OUT)/common/runtime/sim/plan.% $(OUT)/common/runtime/sim/record.%: OWN_CFLAGS 
 # if any of its objects is not marked as compatible.
 NO_SHADOW.x86_64  := -fcf-protection=branch
 NO_SHADOW.aarch64 := -mbranch-protection=pac-ret+bti
-$(OUT)/common/runtime/sim/coroutine.o: OWN_CFLAGS = $(SIM_CFLAGS) $(NO_SHADOW.$(MACHINE))
+$(OUT)/common/runtime/sim/coroutine.%: OWN_CFLAGS = $(SIM_CFLAGS) $(NO_SHADOW.$(MACHINE))

@@ -4,6 +4,7 @@
 #   bin/     each lab's program, and the tools
 #   sim/     each lab as a shared object, for the simulation
 #   tests/   the test programs
+#   checked/ sim/ and tests/ once more, with sanitizers, for the memory check
 #   names/   the names of each one's tests, for T=
 #
 # A library is a NAME in LIBRARIES, and its files in SOURCES.NAME: .c, .proto, or
@@ -90,6 +91,35 @@ SOURCES.sim     := $(filter-out $(HOT),$(COMMON) $(SIM_BACKEND)) $(HOT:%.c=$(OUT
 SOURCES.drawing := $(SOURCES.drawing:%.c=$(OUT)/%.sim.o)
 endif
 
+# --- The libraries of the race check and of the memory check ---
+
+# $(call variant,race,SOURCES) is SOURCES, with NAME.race.o for each file of a node.
+NODE_SOURCES := $(filter-out %/main.c,$(filter %.c,$(LAB_CODE))) $(KV_SERVICE)
+variant = $(filter-out $(NODE_SOURCES),$(2)) $(patsubst %.c,$(OUT)/%.$(1).o,$(filter $(NODE_SOURCES),$(2)))
+
+# The given files that first touch a lab's pointers, and those that ask for WITH_ASAN.
+# postmortem.c is not among them, so that its handler still explains a crash.
+CHECKED_SOURCES := $(addprefix common/runtime/,alloc buf sim/code sim/coroutine sim/heap) \
+    $(addprefix common/rpc/,arena misuse released) \
+    $(addprefix grading/harness/check/,crash tool_report usage)
+with_checked = $(filter-out $(CHECKED_SOURCES:=.c) $(CHECKED_SOURCES:%=$(OUT)/%.sim.o),$(1)) \
+    $(patsubst %,$(OUT)/%.checked.o,$(filter $(CHECKED_SOURCES),$(patsubst $(OUT)/%.sim.o,%,$(1:.c=))))
+# $(call libs_for,race,LISTS): these libraries, each in that form if it has one.
+WITH_FORMS := $(call libs,lab% kv posix sim check)
+libs_for    = $(foreach list,$(2),$(if $(filter $(WITH_FORMS),$(list)),$(list:.list=-$(1).list),$(list)))
+
+CHECKED_TESTS :=
+ifeq ($(VARIANT),debug)
+HAS_CHECKS := 1
+LIBRARIES  += kv-race kv-checked posix-checked sim-checked check-checked
+SOURCES.kv-race       := $(call variant,race,$(SOURCES.kv))
+SOURCES.kv-checked    := $(call variant,checked,$(SOURCES.kv))
+SOURCES.posix-checked := $(call with_checked,$(SOURCES.posix))
+SOURCES.sim-checked   := $(call with_checked,$(SOURCES.sim))
+SOURCES.check-checked := $(call with_checked,$(SOURCES.check))
+RACE_WRAPPERS := $(addprefix $(OUT)/common/runtime/sim/race/,wrappers.o messages.o)
+endif
+
 # --- The tools ---
 
 TEST_TOOLS := $(BIN)/run-tests $(BIN)/trace
@@ -140,6 +170,7 @@ FORM   :=
 $(foreach FOLDER,$(LAB_FOLDERS),$(eval include grading/make/lab.mk))
 
 TESTED := $(call libs,kv $(SESSIONS) messages)
+CHECKED_NODES :=
 NODES  := $(TOOLS)
 COURSE_TESTS := $(sort $(dir $(wildcard common/*/tests/*.c grading/*/tests/*.c grading/harness/*/tests/*.c)))
 $(foreach FOLDER,$(COURSE_TESTS:%/tests/=%),$(eval include grading/make/tests.mk))

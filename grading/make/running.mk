@@ -30,6 +30,8 @@ stages:: $(filter-out %-sim.ready,$(REPORTS))
 	@:
 stages:: $(REPORTS) $(WANTED)
 	@:
+stages:: $(if $(UNIT_CHECKS),$(filter $(WANTED:$(LINKED)/%=$(LINKED)/checked/%),$(CHECKED_TESTS)))
+	@:
 $(filter %cluster_test %-sim,$(WANTED)): | $(TEST_TOOLS)
 $(REPORTS): %.ready: %
 	$(if $(UNIT_BUILT),$(file >>$(UNIT_BUILT),$*))
@@ -43,7 +45,7 @@ export LC_MESSAGES := $(or $(LC_ALL),$(LC_MESSAGES),$(LANG))
 export LANG := C.UTF-8
 unexport LC_ALL LC_CTYPE LC_COLLATE LC_NUMERIC LC_TIME
 export UBSAN_OPTIONS ?= print_stacktrace=1
-export ASAN_OPTIONS ?= print_legend=0
+export ASAN_OPTIONS ?= print_legend=0:detect_stack_use_after_return=1
 ifeq ($(VARIANT),coverage) # where its programs count; nodes inherit it
 export LLVM_PROFILE_FILE := $(abspath $(BUILD))/coverage/raw/%m%c.profraw
 endif
@@ -73,18 +75,20 @@ J ?= 5-10
 FORGERY := $(if $(IS_PLAIN),$(LAB_FOLDER:%=$(LINKED)/found/%.forgery))
 ROWS    := $(OUT:$(BUILD)/%=$(BUILD)/tests-%.jsonl)
 TEST_OPTIONS = -o $(ROWS) -e $(BUILD)/times -l $(BUILD)/last-failures \
-    $(FORGERY:%=-f %) $(HAS_ALL_GRADED:1=-a) -u $(call quote,$(UNDER))
+    $(FORGERY:%=-f %) $(HAS_ALL_GRADED:1=-a) -u $(call quote,$(UNDER)) $(CHECKS:1=--check $(CHECKED))
 
-# `make points` also simulates the cluster tests in the variant `memory`. The sanitizer's
-# options are the grader's: grading/grader/judging/memory_check.py.
-MEMORY    := $(BUILD)/memory$(OTHER_CC:%=-%)
-SANITIZED := $(patsubst $(OUT)/%,$(MEMORY)/%-sim,$(filter %cluster_test,$(RUN)))
-EVASION   := $(LINKED:$(OUT)%=$(MEMORY)%)/found/$(LAB_FOLDER).sanitizer
-MEMORY_OPTIONS := handle_segv=0 handle_sigbus=0 handle_sigfpe=0 handle_sigill=0 \
-    exitcode=99 detect_leaks=0 detect_stack_use_after_return=0 \
-    allocator_may_return_null=1 hard_rss_limit_mb=4096 malloc_context_size=0
-POINTS_ENV     = $(COMMON_ENV) LAB='$(LAB)' T= KEEP= ASAN_OPTIONS='$(MEMORY_OPTIONS)'
-POINTS_OPTIONS = -o $(BUILD)/points.jsonl $(FORGERY:%=-f %) -f $(EVASION) --points $(MEMORY)
+# The tests of one lab also run in the checked build: grading/harness/runner/checks.h.
+# UNIT_CHECKS tells the second make. Some compilers are installed without sanitizers.
+CHECKED      := $(LINKED)/checked
+CAN_SANITIZE  = $(call once,CAN_SANITIZE,echo 'int main;' | \
+    $(CC) $(SANITIZERS) -w -xc - -o /dev/null 2>/dev/null && echo 1)
+CHECKS        = $(and $(HAS_CHECKS),$(LAB_FOLDER),$(if $(UNDER)$(KEEP:0=),,$(CAN_SANITIZE)))
+
+# `make points` simulates the cluster tests there.
+SANITIZED := $(filter $(patsubst $(LINKED)/%,$(CHECKED)/%-sim,$(filter %cluster_test,$(RUN))),$(CHECKED_TESTS))
+EVASION   := $(LINKED)/found/$(LAB_FOLDER).sanitizer
+POINTS_ENV     = $(COMMON_ENV) LAB='$(LAB)' T= KEEP=
+POINTS_OPTIONS = -o $(BUILD)/points.jsonl $(FORGERY:%=-f %) -f $(EVASION) --points $(CHECKED)
 
 # --- The other targets ---
 
@@ -96,7 +100,7 @@ TAKES_LONGER = make $@ takes $(SCALE.$@) times as long per test; LAB=, PART= and
 # The tests of grading/ run only if T picks them: many set time limits of their own,
 # and those of the checker take too long.
 SCALE.valgrind := 20
-UNDER_VALGRIND = LAB_TIME_SCALE=$(SCALE.valgrind) AGAIN_GOAL=valgrind VARIANT=$(or $(IS_PLAIN),debug) \
+UNDER_VALGRIND = LAB_TIME_SCALE=$(SCALE.valgrind) AGAIN_GOAL=valgrind FILL= VARIANT=$(or $(IS_PLAIN),debug) \
     UNDER=$(call quote,grading/make/valgrind $(VALGRIND)) \
     WITHOUT='$(WITHOUT) $(if $(T),,$(OUT)/tests/grading-%)'
 

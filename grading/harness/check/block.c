@@ -439,9 +439,20 @@ static void add_rule(struct screen *s, const struct block *b)
     add_text(s, SCREEN_WHOLE, "", keep_section(b, section));
 }
 
+static char *cost_of_tool(enum finding finding)
+{
+    if (finding_is_warning(finding))
+        return xstrdup("no points; this warning fails no test");
+    if (finding_price(finding, STEP_MEMORY) == PRICE_FREE)
+        return xstrdup("no points, unless it makes a test fail");
+    return xstrdup("its part's cheapest test, once, if `make points` finds it");
+}
+
 static char *cost_of(const struct block *b)
 {
     enum finding finding = b->trial->finding;
+    if (finding_is_of_tool(finding))
+        return cost_of_tool(finding);
     if (finding_whose(finding) == WHOSE_MACHINE)
         return xasprintf("none, since %s: run the test again",
                          finding_text(finding));
@@ -614,6 +625,16 @@ void block_print(FILE *out, const struct block *b)
     screen_print(out, &s);
     if (b->rows == 0)
         fputc('\n', out);
+}
+
+void block_print_noted(FILE *out, const struct block *b, enum finding finding,
+                       const char *report)
+{
+    struct screen s = {.columns = b->rows > 0 ? b->columns : WIDE_COLUMNS};
+    add_text(&s, SCREEN_ALWAYS, NULL, xstrdup(report));
+    add_text(&s, SCREEN_ALWAYS, "cost", cost_of_tool(finding));
+    screen_print(out, &s);
+    block_print_again(out, b);
 }
 
 void block_print_again(FILE *out, const struct block *b)

@@ -38,6 +38,11 @@ struct block {
 // else the aim of the test, the cost, and what to type next (again.h).
 void block_print(FILE *out, const struct block *b);
 
+// The same for a report of the race check, which needs no story. Of `b`, the
+// trial and the folder are not needed.
+void block_print_noted(FILE *out, const struct block *b, enum finding finding,
+                       const char *report);
+
 // Writes the block to the folder's file `failure`, after the test's title. For
 // the page, `verdict` there has its parts, each ended by a NUL: the title, the
 // message, the rule and the test's aim.

@@ -13,12 +13,18 @@
 #include "common/runtime/process.h"
 #include "common/runtime/sanitizer.h"
 #include "common/runtime/self.h"
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/source.h"
+
+#ifdef WITH_ASAN
+#include <sanitizer/asan_interface.h>
+#include <sanitizer/lsan_interface.h>
+#endif
 
 enum {
     BUSY_US = 20000, // of processor time, within BUSY_WATCH_NS
     BUSY_WATCH_NS = 200000000,
-    SANITIZER_STATUS = 99, // of MEMORY_OPTIONS in running.mk
+    SANITIZER_STATUS = 99, // of the options in runner/checks.c
 };
 
 static struct crash *crash; // NULL: this process runs no test
@@ -89,15 +95,51 @@ void crash_watch(struct crash *shared)
     postmortem_declare_to(&shared->kind);
 }
 
-// AddressSanitizer calls this function before it reports an error.
-// NOLINTBEGIN(bugprone-reserved-identifier)
-void __asan_on_error(void);
-void __asan_on_error(void)
+// --- Sanitizers --------------------------------------------------------------
+
+#ifdef WITH_ASAN
+static void note_sanitizer(enum finding finding)
 {
     if (crash != NULL && crash->process == getpid())
-        crash->is_memory_error = true;
+        crash->of_sanitizer = finding;
+}
+
+// The sanitizers call these two functions when they report an error.
+// NOLINTBEGIN(bugprone-reserved-identifier)
+void __asan_on_error(void)
+{
+    const char *kind = __asan_get_report_description();
+    note_sanitizer(strcmp(kind, "stack-use-after-return") == 0
+                       ? FINDING_DEAD_FRAME
+                       : FINDING_MEMORY_ERROR);
+}
+
+// In grading, the run goes on after undefined behavior, and may fail otherwise.
+void __ubsan_on_report(void);
+void __ubsan_on_report(void)
+{
+    if (setting("UNIT_ALL_CHECKS") != NULL)
+        note_sanitizer(FINDING_UNDEFINED);
 }
 // NOLINTEND(bugprone-reserved-identifier)
+
+void crash_check_leaks(void)
+{
+    if (setting("UNIT_ALL_CHECKS") == NULL)
+        return;
+    crash->looks_for_leaks = true;
+    if (__lsan_do_recoverable_leak_check() == 0)
+        return;
+    note_sanitizer(FINDING_LEAK);
+    _exit(SANITIZER_STATUS);
+}
+#else
+void crash_check_leaks(void)
+{
+}
+#endif
+
+// --- Causes ------------------------------------------------------------------
 
 void crash_step(const char *format, va_list arguments)
 {
@@ -124,7 +166,7 @@ static const char *cause_of(int number)
                "abort(); the output says why";
     case SIGSEGV:
     case SIGBUS:
-        return "the code under test used an invalid pointer; run make asan";
+        return "the code under test used an invalid pointer";
     case SIGFPE:
         return "the code under test divided by zero";
     case SIGXCPU:
@@ -150,8 +192,8 @@ int crash_exit_status(const char *message)
 
 enum finding crash_finding(const struct crash *c, const char *message)
 {
-    if (c->is_memory_error)
-        return FINDING_MEMORY_ERROR;
+    if (c->of_sanitizer != FINDING_PASSED)
+        return c->of_sanitizer;
     switch (c->kind) {
     case POSTMORTEM_SPINS:
         return FINDING_NOT_SIMULATED;

@@ -22,7 +22,8 @@ struct crash {
     char step[256];      // "": the test has not named a step
     char cause[POSTMORTEM_CAUSE_MAX]; // "": only the signal is known
     enum postmortem_kind kind;
-    bool is_memory_error; // AddressSanitizer has reported one
+    enum finding of_sanitizer; // what one has reported; FINDING_PASSED: none
+    bool looks_for_leaks;      // the test has passed, and that search has begun
     struct stack_note stack;
     struct hint_table hints;
 };
@@ -34,6 +35,9 @@ void crash_step(const char *format, va_list arguments);
 // Records a failed assertion.
 void crash_assertion(const char *condition, const char *file, unsigned line,
                      const char *function);
+// Called when the test has passed. With UNIT_ALL_CHECKS=1, ends the process if
+// LeakSanitizer finds a leak.
+void crash_check_leaks(void);
 // For the signal handler that ends a test at its time limit. Records where the
 // test is, or a thread that is computing; that note's signal is SIGALRM.
 void crash_note_timeout(void);

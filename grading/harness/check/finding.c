@@ -49,6 +49,21 @@ unsigned step_worst_price(enum step step)
     return worst;
 }
 
+bool finding_is_of_tool(enum finding finding)
+{
+    return finding == FINDING_MEMORY_ERROR || finding == FINDING_DATA_RACE ||
+           finding == FINDING_DEADLOCK || finding == FINDING_UNDEFINED ||
+           finding == FINDING_DEAD_FRAME || finding_is_warning(finding);
+}
+
+bool finding_is_warning(enum finding finding)
+{
+    unsigned price = PRICE_FREE;
+    for (size_t step = 0; step < STEPS; step++)
+        price |= rules[finding].prices[step];
+    return finding != FINDING_PASSED && price == PRICE_FREE;
+}
+
 enum whose finding_whose(enum finding finding)
 {
     return rules[finding].whose;

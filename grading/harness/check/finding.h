@@ -36,7 +36,7 @@ enum step {
     STEP_TEST,   // a repetition of a graded test, or a search with points
     STEP_SEARCH, // a search without points
     STEP_SEEDS,  // the published seeds of a simulated test
-    STEP_MEMORY, // a passed test, simulated, under AddressSanitizer
+    STEP_MEMORY, // a passed test, simulated, in the checked build
 };
 enum { STEPS = STEP_MEMORY + 1 };
 
@@ -67,6 +67,11 @@ enum price {
 unsigned finding_price(enum finding finding, enum step step);
 // All that any finding costs in this step.
 unsigned step_worst_price(enum step step);
+
+// Whether only a sanitizer or the race check can make this finding.
+bool finding_is_of_tool(enum finding finding);
+// Whether it is free in every step. Such a finding fails no test.
+bool finding_is_warning(enum finding finding);
 
 enum whose finding_whose(enum finding finding);
 const char *finding_text(enum finding finding); // a clause; static

@@ -131,6 +131,13 @@ char *row_about(const char *suite, const char *program,
     return text;
 }
 
+static void put_finding(FILE *out, const char *field, enum finding finding)
+{
+    char *word = finding_word(finding);
+    fprintf(out, "\"%s\": \"%s\", ", field, word);
+    free(word);
+}
+
 char *row_make(const char *about, const struct row_end *end)
 {
     const char *const texts[] = {"message", end->message, "where", end->where,
@@ -139,9 +146,9 @@ char *row_make(const char *about, const struct row_end *end)
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     fprintf(out, "{%s, \"repetition\": %d, ", about, end->repetition);
-    char *finding = finding_word(end->finding);
-    fprintf(out, "\"finding\": \"%s\", ", finding);
-    free(finding);
+    put_finding(out, "finding", end->finding);
+    if (end->noted != FINDING_PASSED)
+        put_finding(out, "noted", end->noted);
     fprintf(out, "\"verdict\": \"%s\", \"wrong_answer\": %s, ",
             verdict_text(end->verdict), end->wrong_answer ? "true" : "false");
     fprintf(out, "\"waited\": %s, ", end->waited ? "true" : "false");
@@ -257,10 +264,22 @@ bool row_has_folder(const char *row)
     return at != NULL && at[strlen(key)] != '"';
 }
 
-enum finding row_finding(const char *row)
+static enum finding finding_in(const char *row, const char *field)
 {
-    char *word = json_text(row, "finding");
+    char *word = json_text(row, field);
     enum finding finding = finding_named(word);
     free(word);
     return finding;
+}
+
+enum finding row_finding(const char *row)
+{
+    return finding_in(row, "finding");
+}
+
+enum finding row_noted(const char *row)
+{
+    if (json_field(row, "noted").size == 0)
+        return FINDING_PASSED;
+    return finding_in(row, "noted");
 }

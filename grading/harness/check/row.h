@@ -9,7 +9,8 @@
 // `points` are those that the test or a term states. Otherwise the tests of a
 // part's section share `section_points` by `weight` (runner/points.h).
 // `where` is "file:line", `folder` what was kept of a failure; both and the
-// message are "" if there is nothing to say.
+// message are "" if there is nothing to say. After a finding of the race check
+// (seeds/races.h), which fails no run, `noted` follows `finding`.
 #ifndef COMMON_CHECK_ROW_H
 #define COMMON_CHECK_ROW_H
 
@@ -43,6 +44,7 @@ char *row_about(const char *suite, const char *program,
 struct row_end {
     int repetition; // from 1
     enum finding finding;
+    enum finding noted; // by the race check; FINDING_PASSED: nothing
     enum verdict verdict;
     enum cause cause; // only of a test that has not passed
     struct rank rank;
@@ -62,6 +64,7 @@ struct row_end {
 char *row_make(const char *about, const struct row_end *end);
 bool row_has_folder(const char *row);      // were the test's files kept?
 enum finding row_finding(const char *row); // also for a row of a seed
+enum finding row_noted(const char *row);
 struct rank row_rank(const char *row);
 
 // A test as its program lists it for run-tests: `index`, `marks`,

@@ -292,8 +292,11 @@ static void enter_test(void)
 
 static void leave_test(void)
 {
-    if (getpid() == page->child)
-        page->finished = page->child;
+    if (getpid() != page->child)
+        return;
+    page->finished = page->child;
+    if (page->unsolved[0] == '\0')
+        crash_check_leaks();
 }
 
 START_TEST(run_current)
@@ -441,11 +444,15 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
 static void judge(struct trial *t, SRunner *runner, double limit_s)
 {
     TestResult **results = srunner_results(runner);
-    const char *to_do = find_to_do(srunner_ntests_failed(runner) != 0);
+    // LeakSanitizer ends the process where it may not use ptrace.
+    bool cannot_find_leaks = page->crash.looks_for_leaks &&
+                             page->crash.of_sanitizer == FINDING_PASSED;
+    bool has_failed = srunner_ntests_failed(runner) != 0 && !cannot_find_leaks;
+    const char *to_do = find_to_do(has_failed);
     if (srunner_ntests_run(runner) != 1)
         failed(t, FINDING_NO_RESULT, VERDICT_ERROR,
                xstrdup("Check has not run it"));
-    else if (srunner_ntests_failed(runner) != 0)
+    else if (has_failed)
         judge_failure(t, results[0], limit_s);
     else if (page->finished == 0 || page->finished != page->child)
         failed(t, FINDING_CRASHED, VERDICT_FAIL,

@@ -38,6 +38,7 @@
 #include "grading/harness/check/term.h"
 #include "grading/harness/check/tool_report.h"
 #include "grading/harness/check/trial.h"
+#include "grading/harness/seeds/races.h"
 #include "grading/harness/seeds/states.h"
 
 enum {
@@ -66,6 +67,7 @@ struct run {
     int result_fd;      // what it names by fd:N; -1: it is a file
     int page_fd;        // UNIT_PAGE; -1: not wanted
     char *screen;       // UNIT_SCREEN; NULL: failures are printed whole
+    char *noted;        // UNIT_NOTED; NULL: standard output
     char *kept;         // UNIT_FAILED; NULL: nothing is kept
     char *tmp;          // tests get their folders in it
     bool cannot_keep;   // there, so the test's own directory has to do
@@ -153,15 +155,20 @@ static void print_line(const struct graded_test *test, const struct trial *t)
     free(head);
 }
 
+static void fit_to_screen(const struct run *run, struct block *block)
+{
+    char *path = NULL;
+    block->rows = (int)strtol(run->screen, &path, 10);
+    block->columns = (int)strtol(path, &path, 10);
+    block->output = path + 1;
+}
+
 // A terminal gets the block in so many rows. What the test has printed becomes
 // a part of it, unless the user has picked the test and no tool has
 // reported there.
 static void print_on_screen(const struct run *run, struct block block)
 {
-    char *path = NULL;
-    block.rows = (int)strtol(run->screen, &path, 10);
-    block.columns = (int)strtol(path, &path, 10);
-    block.output = path + 1;
+    fit_to_screen(run, &block);
     char *report = tool_report_find(block.folder, block.output, false);
     block.follows_output = setting("T") != NULL && report == NULL;
     free(report);
@@ -217,8 +224,35 @@ static void add_row(struct run *run, const struct graded_test *test,
     free(about);
 }
 
-// Only programs that are linked with the simulation have it.
+// Only programs that are linked with the simulation have these.
 #pragma weak states_add_to_test
+#pragma weak races_watch
+#pragma weak races_report_test
+#pragma weak race_report_release
+
+// Prints what the race check has found in the last run, and returns it.
+static enum finding tell_races(const struct run *run,
+                               const struct graded_test *test, uint64_t seed,
+                               const char *folder)
+{
+    struct race_report report =
+        races_report_test(test, seed, folder, run->kept != NULL);
+    if (report.finding == FINDING_PASSED)
+        return FINDING_PASSED;
+    struct block block = {.suite = run->suite,
+                          .test = test,
+                          .program = run->program,
+                          .seed = seed};
+    if (run->screen != NULL)
+        fit_to_screen(run, &block);
+    FILE *file = run->noted != NULL ? fopen(run->noted, "we") : NULL;
+    block_print_noted(file != NULL ? file : stdout, &block, report.finding,
+                      report.text);
+    if (file != NULL)
+        fclose(file);
+    race_report_release(&report);
+    return report.finding;
+}
 
 static void note_pass(const struct run *run, const struct graded_test *test,
                       uint64_t seed)
@@ -354,10 +388,14 @@ static void run_test(struct run *run, const struct graded_test *test,
         .own_fds = {run->result_fd, run->page_fd},
     };
     struct trial trial;
+    struct row_end end = {.repetition = repetition, .seed = seed};
+    bool finds_races = races_watch != NULL && test->run != NULL &&
+                       setting_has_nodes(run->program) && races_watch(test);
     trial_run(test, &options, &trial);
+    if (finds_races && interrupted == 0)
+        end.noted = tell_races(run, test, seed, folder.path);
     if (!run->is_under_tool && interrupted == 0)
         trial_add_changes(test, &options, &trial);
-    struct row_end end = {.repetition = repetition, .seed = seed};
     if (interrupted == 0)
         report(run, test, &trial, folder.path, &end);
     if (interrupted == 0 && run->keep && trial.verdict != VERDICT_PASS)
@@ -438,6 +476,7 @@ static void read_settings(struct run *run)
     run->page_fd = seal_descriptor(page);
     free(page);
     run->screen = setting_take("UNIT_SCREEN");
+    run->noted = setting_take("UNIT_NOTED");
     char *under = setting_take("UNIT_UNDER");
     run->is_under_tool = under != NULL;
     free(under);
@@ -535,6 +574,7 @@ static void release(struct run *run)
     free(run->one);
     free(run->result);
     free(run->screen);
+    free(run->noted);
     free(run->kept);
     free(run->tmp);
 }

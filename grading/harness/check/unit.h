@@ -52,6 +52,9 @@
 //   UNIT_SCREEN="ROWS COLUMNS FILE"  a failure is shortened to fit a terminal;
 //                   FILE is where standard output goes
 //   UNIT_UNDER=1    the program runs under a tool such as valgrind
+//   UNIT_NOTED=FILE a report of the race check (seeds/races.h) goes there
+//                   instead of to standard output
+//   UNIT_ALL_CHECKS=1  in the checked build, undefined behavior and leaks count
 //   UNIT_PAGE=fd:N  the page of a failed test (kept.h) goes there, as HTML
 #ifndef COMMON_CHECK_UNIT_H
 #define COMMON_CHECK_UNIT_H

@@ -7,6 +7,7 @@
 enum {
     SHORT_RUN_MS = 1000, // such a run needs only its last screen
     AWAIT_MS = 3000, // the longest that a failure waits for more basic tests
+    CHECK_MS = 5000, // the same, for its run in the checked build
 };
 
 void early_begin(struct run *run)
@@ -26,6 +27,11 @@ static void tell_failure(struct run *run, const struct test *failure)
     if (e->awaited_until_ms == 0)
         e->awaited_until_ms = clock_now_ms() + AWAIT_MS;
     if (!run->is_listed || build_is_running(run))
+        return;
+    if (e->checked_until_ms == 0)
+        e->checked_until_ms = clock_now_ms() + CHECK_MS;
+    if (checks_may_precede(run, failure) &&
+        clock_now_ms() < e->checked_until_ms)
         return;
     if (is_settled(run, failure) || clock_now_ms() >= e->awaited_until_ms) {
         e->explained = failure;

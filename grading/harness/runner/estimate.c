@@ -156,7 +156,7 @@ void estimate_keep(const struct run *run, const char *path)
     struct past *past = read_past(path);
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
-        if (test->ended == 0 || test->to_do != NULL)
+        if (test->ended == 0 || test->to_do != NULL || test->found_in != NULL)
             continue;
         char *title = title_of(test);
         add(find(&past, title), scale_of(run),

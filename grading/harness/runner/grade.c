@@ -63,7 +63,7 @@ static const struct check {
     {STEP_SEEDS, true, "the graded tests in the simulation"},
     {STEP_SEARCH, false, "the searches"},
     {STEP_SEEDS, false, "the other published seeds"},
-    {STEP_MEMORY, true, "the passed tests under AddressSanitizer"},
+    {STEP_MEMORY, true, "the passed tests in the checked build"},
 };
 
 static bool is_of_check(const struct run *run, const struct test *test,

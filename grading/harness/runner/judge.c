@@ -134,9 +134,7 @@ static void add_test(struct run *run, const struct job *job,
                           .is_sanitized = is_sanitized(run, job->program)};
     if (test->is_sanitized)
         test->about.weight = test->about.hundredths = 0;
-    run->tests =
-        xrealloc(run->tests, (run->test_count + 1) * sizeof(run->tests[0]));
-    run->tests[run->test_count++] = test;
+    run_add_test(run, test);
 }
 
 // What is wrong with its list; owned, or NULL.
@@ -191,31 +189,58 @@ bool judge_listing(struct run *run, const struct job *job, char **complaint)
 
 // --- tests ---
 
-static void write_row(struct run *run, const struct job *job, const char *row,
-                      const char *complaint)
+// Writes a row for a run that has none of its own.
+static void write_made_row(struct run *run, const struct job *job,
+                           struct row_end end)
 {
     if (run->rows == NULL)
         return;
-    if (row != NULL && complaint == NULL) {
-        fputs(row, run->rows);
-    } else {
-        struct row_end end = {
-            .repetition = job->repetition,
-            .finding = finding_of_end(job),
-            .verdict = VERDICT_ERROR,
-            .cause = CAUSE_OTHER,
-            .rank = job->test->about.rank,
-            .seconds = (double)job->took_ms / 1e3,
-            .seed = job->seed,
-            .scale = run->time_scale,
-            .machine_factor = run->machine_factor,
-            .message = complaint,
-        };
-        char *made = row_make(job->test->about.about, &end);
-        fputs(made, run->rows);
-        free(made);
-    }
+    end.repetition = job->repetition;
+    end.cause = CAUSE_OTHER;
+    end.rank = job->test->about.rank;
+    end.seconds = (double)job->took_ms / 1e3;
+    end.seed = job->seed;
+    end.scale = run->time_scale;
+    end.machine_factor = run->machine_factor;
+    char *made = row_make(job->test->about.about, &end);
+    fputs(made, run->rows);
+    free(made);
     fflush(run->rows);
+}
+
+static void write_row(struct run *run, const struct job *job, const char *row,
+                      const char *complaint)
+{
+    if (row == NULL || complaint != NULL) {
+        write_made_row(run, job,
+                       (struct row_end){.finding = finding_of_end(job),
+                                        .verdict = VERDICT_ERROR,
+                                        .message = complaint});
+    } else if (run->rows != NULL) {
+        fputs(row, run->rows);
+        fflush(run->rows);
+    }
+}
+
+void judge_write_finding(struct run *run, const struct job *job,
+                         enum finding finding)
+{
+    write_made_row(
+        run, job,
+        (struct row_end){.finding = finding,
+                         .verdict = VERDICT_FAIL,
+                         .wrong_answer = finding == FINDING_WRONG_ANSWER,
+                         .message = finding_text(finding)});
+}
+
+enum finding judge_peek(const struct job *job, enum finding *noted)
+{
+    struct result r;
+    bool has_row = read_result(job->result, &r) && r.row != NULL;
+    enum finding finding = has_row ? row_finding(r.row) : finding_of_end(job);
+    *noted = has_row ? row_noted(r.row) : FINDING_PASSED;
+    result_release(&r);
+    return finding;
 }
 
 // Whether this run is shown in place of an earlier one that has failed.
@@ -295,13 +320,14 @@ enum finding judge_run(struct run *run, const struct job *job, char **message)
     return finding;
 }
 
-// A failure is worse than a pass, and one with a price worse than a free one.
+// A failure is worse than a pass, and worse than one that lacks a part of its
+// price.
 static bool is_worse_seed(enum finding finding, enum finding earlier)
 {
     if (earlier == FINDING_PASSED)
         return true;
-    return finding_price(earlier, STEP_SEEDS) == PRICE_FREE &&
-           finding_price(finding, STEP_SEEDS) != PRICE_FREE;
+    return (finding_price(finding, STEP_SEEDS) &
+            ~finding_price(earlier, STEP_SEEDS)) != 0;
 }
 
 enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message)

@@ -6,9 +6,9 @@
 // and each repetition; both sides are in grading/harness/check/unit.c, and
 // unit.h has further environment variables. A program that has no test has
 // failed, unless T or PART picked some. Read next, for -a: points.h; --points:
-// grade.h; --build: build.h; -e: estimate.h; -l: last_failures.h; -o:
-// grading/harness/check/row.h; --search: grading/search.h; V=1 and NO_COLOR:
-// show.h.
+// grade.h; --build: build.h; --check: checks.h; -e: estimate.h; -l:
+// last_failures.h; -o: grading/harness/check/row.h; --search: grading/search.h;
+// V=1 and NO_COLOR: show.h.
 //
 // Nothing survives it: neither a process nor a file under /tmp. What a SIGKILL
 // leaves there the next call removes.
@@ -52,7 +52,8 @@ enum {
 
 static const char usage[] =
     "usage: run-tests [-a] [-j N] [-o FILE] [-e FILE] [-l FILE] [-f FILE]\n"
-    "                 [-u 'COMMAND ...'] [--build 'COMMAND ...'] PROGRAM...\n"
+    "                 [-u 'COMMAND ...'] [--build 'COMMAND ...']\n"
+    "                 [--check DIRECTORY] PROGRAM...\n"
     "       run-tests [-j N] [-o FILE] [-f FILE] --points DIRECTORY "
     "PROGRAM...\n"
     "       run-tests --gdb NODE PROGRAM...\n"
@@ -104,6 +105,9 @@ static const char help[] =
     "command;\n"
     "                   it may name each one that is ready in a line of the\n"
     "                   file $UNIT_BUILT\n"
+    "  --check DIR      also look for memory errors, with the programs of the\n"
+    "                   same names in DIR/tests/, and run a few published "
+    "seeds\n"
     "  --points DIR     compute points as the grader does; the programs below\n"
     "                   DIR are built with AddressSanitizer\n"
     "  --gdb NODE       run the one test that T selects, with this node under\n"
@@ -205,7 +209,8 @@ static int sum_up(const struct run *run)
 static void release(struct run *run)
 {
     for (size_t i = 0; i < run->test_count; i++) {
-        listing_release(&run->tests[i]->about);
+        if (run->tests[i]->found_in == NULL)
+            listing_release(&run->tests[i]->about);
         test_release(run->tests[i]);
         free(run->tests[i]);
     }
@@ -386,6 +391,9 @@ static bool take_option(struct run *run, struct request *r, int option)
     case 'p':
         run->sanitized = optarg;
         return run->has_all = true;
+    case 'c':
+        run->checked = optarg;
+        return true;
     case 'f':
         return add_findings(r, optarg);
     case 'o':
@@ -437,6 +445,7 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
 {
     static const struct option options[] = {
         {"build", required_argument, NULL, 'b'},
+        {"check", required_argument, NULL, 'c'},
         {"gdb", required_argument, NULL, 'g'},
         {"node", required_argument, NULL, 'N'},
         {"trace", required_argument, NULL, 't'},
@@ -478,8 +487,10 @@ static void read_settings(struct run *run, bool foreground)
 {
     const char *keep = setting("KEEP");
     run->keep = keep != NULL && strcmp(keep, "0") != 0 && !foreground;
-    if (run->keep)
+    if (run->keep) {
         run->parallel = 1;
+        run->checked = NULL;
+    }
     run->holds_failures =
         show_is_quiet() && !run->keep && run->sanitized == NULL;
     run->has_all = run->has_all && setting("T") == NULL;

@@ -33,7 +33,8 @@ bool tests_are_twins(const struct test *real, const struct test *simulated)
 static void find_twin(const struct run *run, struct test *test)
 {
     for (size_t i = 0; i < run->test_count && test->twin == NULL; i++)
-        if (tests_are_twins(test, run->tests[i]))
+        if (run->tests[i]->found_in == NULL &&
+            tests_are_twins(test, run->tests[i]))
             test->twin = run->tests[i];
 }
 
@@ -47,7 +48,7 @@ int order_by_part(const char *a, const char *b)
     return order != 0 ? order : (of_a > of_b) - (of_a < of_b);
 }
 
-static int compare_basic(const struct test *a, const struct test *b)
+int order_compare_basic(const struct test *a, const struct test *b)
 {
     int order = order_by_part(a->about.part, b->about.part);
     return order != 0 ? order : strcmp(a->about.rank.text, b->about.rank.text);
@@ -93,7 +94,7 @@ bool order_awaits_more_basic(const struct run *run, const struct test *test)
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *other = run->tests[i];
         if (other->world != TEST_REAL_TIME && !other->about.alone &&
-            !test_has_ended(other) && compare_basic(other, test) < 0)
+            !test_has_ended(other) && order_compare_basic(other, test) < 0)
             return true;
     }
     return false;
@@ -121,7 +122,7 @@ static int compare_starts(const void *left, const void *right, void *arg)
             setting_is_simulated(a->program) - setting_is_simulated(b->program);
     if (order == 0) // O1
         order = (a->world == TEST_REAL_TIME) - (b->world == TEST_REAL_TIME);
-    return order != 0 ? order : compare_basic(a, b);
+    return order != 0 ? order : order_compare_basic(a, b);
 }
 
 void order_update(struct run *run)

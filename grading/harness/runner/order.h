@@ -39,6 +39,9 @@ const struct test *order_first_failure(const struct run *run);
 // function comes last in that function's part.
 const struct test *order_next_step(const struct run *run);
 
+// Compares two tests as strcmp does; the more basic one is the smaller.
+int order_compare_basic(const struct test *a, const struct test *b);
+
 // Compares as strcmp does. Only the first word of a part counts.
 int order_by_part(const char *a, const char *b);
 

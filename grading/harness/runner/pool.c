@@ -63,6 +63,8 @@ void job_free(struct job *job)
     free(job->output);
     free(job->result);
     free(job->list);
+    free(job->noted);
+    free(job->own_program);
     free(job);
 }
 

@@ -108,6 +108,8 @@ static struct job *new_job(struct run *run, struct probe *probe)
                                seeds));
         job_set(job, xasprintf("SIM_OUT=%s", job->result));
     }
+    if (probe->test->is_sanitized)
+        checks_set_graded_options(job);
     job->probe = probe;
     probe->tries++;
     return job;

@@ -21,14 +21,15 @@ static void print_title(const char *label, const struct test *test)
 static void print_again(const struct run *run, const struct test *test)
 {
     if (points_find_build(run, test) == NULL)
-        show_again(test, test->is_sanitized ? "make asan" : NULL);
+        show_again(test, NULL);
 }
 
-// Only the message says which line keeps the code from being simulated.
+// For these findings, the message names the lines of code.
 static void print_message(const struct test *test)
 {
     const char *line = test->message;
-    if (test->priced != FINDING_NOT_SIMULATED)
+    if (test->priced != FINDING_NOT_SIMULATED &&
+        test->priced != FINDING_DATA_RACE && test->priced != FINDING_DEADLOCK)
         return;
     for (int i = 0; i < MESSAGE_LINES && *line != '\0'; i++) {
         int size = (int)strcspn(line, "\n");
@@ -65,6 +66,8 @@ static void print_deduction(const struct run *run, const struct test *test)
     else
         printf("    it passes, but loses points for a failure in %s: %s\n",
                name_of(test_step(cause)), finding_text(cause->priced));
+    if (cause != test)
+        print_message(cause);
     print_again(run, cause);
 }
 

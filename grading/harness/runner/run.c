@@ -2,6 +2,15 @@
 
 #include <stdlib.h>
 
+#include "common/runtime/alloc.h"
+
+void run_add_test(struct run *run, struct test *test)
+{
+    run->tests =
+        xrealloc(run->tests, (run->test_count + 1) * sizeof(struct test *));
+    run->tests[run->test_count++] = test;
+}
+
 bool run_is_listing(const struct run *run)
 {
     for (size_t i = 0; i < run->job_count; i++)
@@ -36,5 +45,6 @@ void test_release(struct test *test)
     free(test->to_do);
     free(test->more);
     free(test->reached);
+    free(test->memory_output);
     demand_counts_release(&test->demands);
 }

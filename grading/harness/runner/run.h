@@ -9,6 +9,7 @@
 //
 //   main.c
 //   test_jobs.c, seed_jobs.c, grade.c, debug.c    what to run, in each mode
+//   checks.c                                      further runs of `make test`
 //   gdb.c, saved.c, foreground.c                  one test, in the terminal
 //   early.c, show.c, sum.c, tally.c, receipt.c    what people see
 //   pool.c, judge.c, order.c, points.c            processes, verdicts, order
@@ -24,17 +25,18 @@
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/scratch.h"
 #include "grading/harness/runner/build.h"
+#include "grading/harness/runner/checks.h"
 #include "grading/harness/runner/demand_counts.h"
 #include "grading/harness/runner/early.h"
 #include "grading/harness/runner/seed_jobs.h"
 
 enum {
     UNDER_MAX = 16,    // words of the command that programs run under
-    SETTINGS_MAX = 16, // that a job gets
+    SETTINGS_MAX = 24, // that a job gets
 };
 
 struct test {
-    struct listing about; // owned
+    struct listing about; // owned, unless the test has `found_in`
     const char *program;
     enum test_world world;   // order_update sets these two
     const struct test *twin; // the same test in the simulation; or NULL
@@ -44,11 +46,11 @@ struct test {
     int started;       // repetitions
     int ended;         // the same, or seeds
     int failed;
-    bool is_sanitized;   // built with AddressSanitizer, for `make points`
-    bool is_left_out;    // `make points` has not needed this check
-    bool has_looped;     // a run has ended in FINDING_ENDLESS_LOOP
-    unsigned price;      // of all its findings that count: points.h
-    enum finding priced; // the most expensive of these
+    bool is_sanitized;          // in the checked build
+    bool is_left_out;           // `make points` has not needed this check
+    bool has_looped;            // a run has ended in FINDING_ENDLESS_LOOP
+    unsigned price;             // of all its findings that count: points.h
+    enum finding priced;        // the most expensive of these
     const struct test *lost_to; // the check that has cost its points, or NULL
     enum finding finding;       // of the failure that is shown
     struct rank rank;           // of that failure
@@ -63,11 +65,21 @@ struct test {
     int stuck;          // seeds
     uint64_t seed_cost; // in calls of the runtime, from its first seed
     struct demand_counts demands;
+
+    // For checks.c.
+    enum memory_state memory;
+    enum finding memory_finding; // that awaits its report
+    char *memory_output;         // owned; of the run that has made it
+    int seeds_started;           // of its published ones
+    const struct test *found_in; // it only stands for a finding in that test
+    int found_kind;
 };
 
 struct job {
     const char *program;
-    struct test *test;                // NULL: it lists, or runs as a whole
+    struct test *test; // NULL: it lists, or runs as a whole
+    enum purpose purpose;
+    char *own_program;                // owned; `program`, if no test owns it
     struct probe *probe;              // of `make points`; else NULL
     int repetition;                   // from 1
     uint64_t seed;                    // of several, the first
@@ -76,7 +88,8 @@ struct job {
     const char *folder;               // its TMPDIR
     char *output;         // owned paths: what it prints to; NULL: where we do,
     char *result;         // what it reports to,
-    char *list;           // and its list, if it lists
+    char *list;           // its list, if it lists,
+    char *noted;          // and a report of the race check
     const char *activity; // in the foreground, shown now and then; or NULL
     struct process *process;
     int64_t start_ms;
@@ -116,7 +129,9 @@ struct run {
     struct build_finding *built; // -f; owned
     size_t built_count;
     const char *sanitized; // --points: the directory of sanitized programs
-    bool sanitizer_fails;  // one of these could not start
+    const char *checked;   // --check: the same, for `make test`
+    bool sanitizer_fails;  // one of these could not start, or gave no result
+    int failures_checked;  // failed tests that have run there
     struct probes *probes; // --points
     struct early early;
     struct deal deal;
@@ -136,6 +151,8 @@ struct run {
     int not_run;
     bool stop; // start no more
 };
+
+void run_add_test(struct run *run, struct test *test); // owned from now on
 
 // Whether a program is being asked for its tests.
 bool run_is_listing(const struct run *run);

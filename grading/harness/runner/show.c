@@ -113,6 +113,22 @@ static struct columns measure(const struct run *run)
     return c;
 }
 
+static const char *result_word(const struct test *test)
+{
+    if (test->to_do != NULL)
+        return "to do";
+    if (finding_is_warning(test->finding))
+        return "warning";
+    return test->failed > 0 ? "FAILED" : "ok";
+}
+
+static enum color color_of(const struct test *test)
+{
+    if (test_has_failed(test))
+        return RED;
+    return test->failed > 0 || test->found_in != NULL ? YELLOW : GREEN;
+}
+
 static void print_test_line(const struct run *run, const struct test *test)
 {
     struct columns c = measure(run);
@@ -123,13 +139,11 @@ static void print_test_line(const struct run *run, const struct test *test)
         free(head);
         head = xasprintf("%.*s", NAME_MAX_COLUMNS, about->name);
     }
-    const char *end = test->to_do != NULL ? "to do"
-                      : test->failed > 0  ? "FAILED"
-                                          : "ok";
+    const char *end = result_word(test);
     char *word = about->repetitions > 1 && test->failed == 0
                      ? xasprintf("%s x%d", end, about->repetitions)
                      : xstrdup(end);
-    set_color(test_has_failed(test) ? RED : test->failed > 0 ? YELLOW : GREEN);
+    set_color(color_of(test));
     line_print(stdout, head, show_is_quiet() ? LINE_COLUMNS : c.line, word,
                (double)test->took_ms / 1e3);
     set_color(PLAIN);
@@ -163,18 +177,27 @@ static void print_complaint(const char *program, const char *complaint)
         printf("FAILED %s: it %s\n", program, complaint);
 }
 
+// Valgrind sees values that were never initialized, and names their origin.
+static void offer_valgrind(const struct test *test)
+{
+    printf("  memory the sanitizers found nothing; valgrind tracks origins:\n");
+    show_again(test, "make valgrind");
+}
+
 void show_result(const struct run *run, const struct test *test)
 {
     show_no_status();
     print_test_line(run, test);
     // A person who picks a test wants to see its output, even if it passes.
-    if (test_has_failed(test) || is_verbose() ||
+    if (test_has_failed(test) || test->found_in != NULL || is_verbose() ||
         (run->keep && test->failed > 0) ||
         (setting("T") != NULL && (test->to_do == NULL || run->test_count == 1)))
         show_file(test->output);
     print_complaint(test->program, test->complaint);
     if (test->more != NULL && test->to_do == NULL && !run->holds_failures)
         printf("%s\n", test->more);
+    if (checks_suspect_memory(test))
+        offer_valgrind(test);
     fflush(stdout);
 }
 
@@ -192,7 +215,8 @@ void show_test(struct run *run, struct test *test)
 void show_listed(struct run *run)
 {
     for (size_t i = 0; i < run->test_count; i++)
-        if (run->holds_failures && test_has_ended(run->tests[i]))
+        if (run->holds_failures && test_has_ended(run->tests[i]) &&
+            run->tests[i]->found_in == NULL)
             show_test(run, run->tests[i]);
 }
 
@@ -285,6 +309,9 @@ void show_held_failure(const struct run *run)
     show_no_status();
     if (run->holds_failures && first != NULL && first != run->early.explained)
         show_result(run, first);
+    if (run->holds_failures && first == NULL &&
+        checks_first_warning(run) != NULL)
+        show_result(run, checks_first_warning(run));
 }
 
 void show_again(const struct test *test, const char *command)
@@ -351,10 +378,16 @@ static void print_details(const struct run *run)
                run->not_run, run->not_run > 1 ? "s" : "");
     bool has_points = sum_parts(stdout, run, show_is_quiet());
     if (has_points)
-        printf("not checked: %smemory errors, published seeds%s; `make points` "
-               "grades all\n",
-               has_simulated(run) ? "" : "searches, ",
-               has_doubted_failure(run) ? ", repeats of failures" : "");
+        printf(
+            "not checked: %s%s%spublished seeds%s; `make points` grades all\n",
+            has_simulated(run) ? "" : "searches, races, ",
+            run->checked != NULL ? "" : "memory errors, ",
+            run->checked != NULL && has_simulated(run) ? "most " : "",
+            has_doubted_failure(run) ? ", repeats of failures" : "");
+    if (run->checked != NULL && run->sanitizer_fails)
+        printf(
+            "not checked: some memory errors, since AddressSanitizer gave no "
+            "result here\n");
     if (isatty(STDOUT_FILENO))
         show_next(run, order_next_step(run));
     if (run->passed + run->failed == 0) {

@@ -50,7 +50,8 @@ void show_selection(void);
 // The command that repeats a test's failure. `command` NULL: UNIT_COMMAND.
 void show_again(const struct test *test, const char *command);
 
-// The most basic failure, if it was held back until now.
+// The most basic failure, if it was held back until now; without one, a
+// warning.
 void show_held_failure(const struct run *run);
 
 // What is to do, the points, and the last line, "N passed, N failed".

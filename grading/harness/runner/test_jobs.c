@@ -61,6 +61,8 @@ struct job *test_job_new(struct run *run, struct test *test, int repetition,
     job_set(job, xasprintf("UNIT_REPETITION=%d", repetition));
     job_set(job, show_screen_setting(run, job->output));
     job_set(job, xasprintf("UNIT_UNDER=%s", run->under_count > 0 ? "1" : ""));
+    if (test->world == TEST_SIMULATED && run->sanitized == NULL)
+        checks_set_race_options(run, job);
     if (is_known_to_loop(run, test->about.part))
         job_set(job, xasprintf("LAB_LOOP_SCALE=%g",
                                RULE_LOOPS_KNOWN_PERCENT / 100.0));
@@ -77,8 +79,8 @@ static bool has_hung_in_part(const struct run *run, const char *part)
 {
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
-        if (test->world == TEST_SIMULATED && test_is_in_part(test, part) &&
-            has_hung(test))
+        if (test->world == TEST_SIMULATED && test->found_in == NULL &&
+            test_is_in_part(test, part) && has_hung(test))
             return true;
     }
     return false;
@@ -140,18 +142,41 @@ static struct job *next_test(struct run *run, bool alone)
                         setting_seed_of(run->seed, repetition));
 }
 
+static long count_checks(const struct run *run)
+{
+    long count = 0;
+    for (size_t i = 0; i < run->job_count; i++)
+        count += run->jobs[i]->purpose != PURPOSE_TEST;
+    return count;
+}
+
+// Checks use the processors that tests in real time leave idle. While such
+// tests run, one processor stays free for them.
+static struct job *next_check(struct run *run, const struct test *next)
+{
+    long processors = sysconf(_SC_NPROCESSORS_ONLN);
+    long checks = count_checks(run);
+    bool has_tests = next != NULL || (size_t)checks < run->job_count;
+    long most = has_tests && processors > 1 ? processors - 1 : processors;
+    bool has_room =
+        checks < most && (next == NULL || next->world == TEST_REAL_TIME);
+    return checks_next(run, !has_room);
+}
+
 // A list may have more basic tests, so none starts while one is being made.
 static struct job *next_beside(struct run *run)
 {
     struct job *listing = next_program(run);
     if (listing != NULL || run_is_listing(run))
         return listing;
-    return next_test(run, false);
+    struct job *check = next_check(run, order_next(run, false));
+    return check != NULL ? check : next_test(run, false);
 }
 
 static struct job *next_alone(struct run *run)
 {
-    return next_test(run, true);
+    struct job *check = checks_next(run, true);
+    return check != NULL ? check : next_test(run, true);
 }
 
 static bool go_on(const struct run *run)
@@ -178,7 +203,10 @@ static void end_listing(struct run *run, struct job *job)
 
 static void end_test(struct run *run, struct job *job)
 {
-    if (judge_test(run, job))
+    struct test *found = job->told ? NULL : checks_take(run, job);
+    if (found != NULL && !run->holds_failures)
+        show_result(run, found);
+    if (job->purpose == PURPOSE_TEST && judge_test(run, job))
         show_test(run, job->test);
 }
 

@@ -13,6 +13,7 @@
 #include "common/runtime/sim/snapshot.h"
 #include "common/runtime/world.h"
 #include "grading/harness/seeds/marks.h"
+#include "grading/harness/seeds/races.h"
 #include "grading/harness/seeds/repeat.h"
 
 enum {
@@ -30,8 +31,9 @@ struct batch {
     char rows[SEEDS_MAX][ROW_BYTES];
 };
 
-static struct batch *batch; // NULL: seeds run one by one
-static char *program;       // the nodes' program; NULL: no batches
+static const struct seeds *seeds; // of the batch
+static struct batch *batch;       // NULL: seeds run one by one
+static char *program;             // the nodes' program; NULL: no batches
 
 void batch_allow(char *path)
 {
@@ -65,6 +67,8 @@ void batch_seed_passed(void)
 {
     if (batch == NULL || !world_repeats())
         return;
+    if (races_need_report(seeds))
+        _exit(0); // the seed does not count as passed, so it runs again alone
     char *row = seeds_row_begin(sim_record());
     snprintf(batch->rows[batch->passed], ROW_BYTES, "%s", row);
     free(row);
@@ -78,6 +82,7 @@ static uint64_t run_some(struct seeds *s, uint64_t first, uint64_t step,
                  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (batch == MAP_FAILED)
         abort();
+    seeds = s;
     batch->first = first;
     batch->step = step;
     batch->count = count;

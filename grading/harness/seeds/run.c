@@ -13,11 +13,13 @@
 #include "common/runtime/sim/digest.h"
 #include "common/runtime/sim/files.h"
 #include "common/runtime/sim/offer.h"
+#include "common/runtime/sim/race.h"
 #include "common/runtime/sim/sim.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/scratch.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/seeds/batch.h"
+#include "grading/harness/seeds/races.h"
 #include "grading/harness/seeds/search.h"
 #include "grading/harness/seeds/seeds.h"
 #include "grading/harness/seeds/states.h"
@@ -85,6 +87,7 @@ void seeds_run(struct seeds *s, uint64_t seed, struct trial *t,
     free(text);
 
     sim_record_clear(s->record);
+    race_enable(!s->skips_races && races_apply_to(s->test));
     s->kept = kept != NULL;
     struct graded_test test = *s->test;
     test.test = NULL;

@@ -18,6 +18,7 @@
 #include "grading/harness/check/setting.h"
 #include "grading/harness/seeds/batch.h"
 #include "grading/harness/seeds/marks.h"
+#include "grading/harness/seeds/races.h"
 #include "grading/harness/seeds/search.h"
 #include "grading/harness/seeds/trace.h"
 
@@ -195,6 +196,23 @@ static enum finding finding_of_published(const struct seeds *s, uint64_t seed,
     return t->finding;
 }
 
+// A run that has passed fails if the race check has a finding. Returns whether
+// it does. Such a failure needs no trace, since the seed repeats it.
+static bool fail_for_races(struct seeds *s, uint64_t seed, struct trial *t)
+{
+    if (t->verdict != VERDICT_PASS || !races_need_report(s))
+        return false;
+    struct race_report report = races_report(s, seed, false);
+    bool fails = !finding_is_warning(report.finding);
+    if (fails) {
+        t->finding = report.finding;
+        t->verdict = VERDICT_FAIL;
+        t->message = xstrdup(report.summary);
+    }
+    race_report_release(&report);
+    return fails;
+}
+
 static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
                      struct failures *failures, FILE *out)
 {
@@ -202,13 +220,14 @@ static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
     s->events = NULL;
     seeds_run(s, seed, &t, NULL, NULL);
     char *row = seeds_row_begin(s->record);
+    bool has_race = fail_for_races(s, seed, &t);
     const char *verdict = verdict_text(t.verdict);
     char *folder = NULL;
     char *difference = NULL;
     bool bad = t.verdict != VERDICT_PASS;
-    unsigned replays = bad ? o->times : 0;
+    unsigned replays = bad && !has_race ? o->times : 0;
     unsigned same = replays > 0 ? seeds_replay(s, seed, &t, replays) : 0;
-    if (bad && failures->count == 0 && o->kept != NULL) {
+    if (bad && !has_race && failures->count == 0 && o->kept != NULL) {
         folder = seeds_keep(s, o->kept, o->whole, seed, &t);
     } else if (!bad && o->twice && !seeds_same_again(s, seed, &difference)) {
         bad = true;
@@ -217,6 +236,8 @@ static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
     }
     if (o->published != NULL)
         t.finding = finding_of_published(s, seed, &t);
+    // A second race would cost nothing more, and ends each batch.
+    s->skips_races |= has_race && o->published != NULL;
     failures->count += bad;
     failures->last = t.finding;
     if (o->stop > 0 && o->out == NULL) // the reader is at gdb's prompt
@@ -365,6 +386,17 @@ static void tell_run(struct seeds *s, const struct run_trace *trace,
     block_print(stdout, &block);
 }
 
+// Returns whether the race check has a finding, other than a warning.
+static bool tell_races(struct seeds *s, uint64_t seed)
+{
+    struct race_report report = races_report(s, seed, true);
+    if (report.finding == FINDING_PASSED)
+        return false;
+    fputs(report.text, stdout);
+    race_report_release(&report);
+    return !finding_is_warning(report.finding);
+}
+
 // Runs it so often: how many were the same as the first? And that one as the
 // trace has it?
 static int run_often(struct seeds *s, const struct run_trace *trace,
@@ -454,8 +486,9 @@ static int run_trace(struct seeds *s, const struct settings *o,
     } else {
         struct trial t;
         seeds_run(s, trace.seed, &t, NULL, NULL);
+        bool has_race = tell_races(s, trace.seed);
         tell_run(s, &trace, &t);
-        status = t.verdict == VERDICT_PASS ? 0 : 1;
+        status = t.verdict == VERDICT_PASS && !has_race ? 0 : 1;
         trial_release(&t);
     }
     run_trace_release(&trace);

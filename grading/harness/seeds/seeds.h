@@ -28,6 +28,8 @@
 //              passes or not; under SEED, or in a world with FAULTS
 //   SIM_STATES=1  pages of failures have the nodes' states (states.h)
 //   SIM_STATES_TO each run writes its states to this file
+//   SIM_RACES=0   turns the race check off (races.h). Otherwise a seed that
+//              would pass fails with a data race or a deadlock
 //   SIM_TWICE=1   each seed runs twice: are both runs the same?
 //   SIM_HUNT=1    stop at the first failure
 //   SIM_WHOLE=1   do not shrink failures
@@ -66,9 +68,11 @@ struct seeds {
     // Called when the test begins to offer faults. NULL: no call.
     void (*at_offer)(void *arg);
     void *at_offer_arg;
-    bool kept;          // what the run leaves is
-    const char *nodes;  // file for what nodes print; NULL: none
-    const char *states; // file for their states; NULL: they are not read
+    bool kept;             // what the run leaves is
+    const char *nodes;     // file for what nodes print; NULL: none
+    const char *states;    // file for their states; NULL: they are not read
+    bool skips_races;      // the race check is off (races.h)
+    unsigned cycles_tried; // runs whose lock cycles it has tried
 };
 
 // Is this process to run seeds? False: it is to run tests as usual.

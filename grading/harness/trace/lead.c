@@ -106,7 +106,7 @@ static const char *cause_of(const struct stack_note *note)
     if (note->cause[0] != '\0')
         return note->cause;
     if (note->signal == SIGSEGV) // the stack often shows only a victim
-        return "Segmentation fault; make asan finds earlier memory errors";
+        return "Segmentation fault";
     return strsignal(note->signal);
 }
 
