@@ -12,7 +12,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 
-struct session {
+struct session_row {
     UT_hash_handle hh;
     uint64_t client;
     uint64_t last; // the number of its last operation
@@ -23,7 +23,7 @@ struct session {
 };
 
 struct sessions {
-    struct session *all;
+    struct session_row *all;
     uint64_t bytes;      // of all answers
     Kv__Answer *checked; // for common/compat/kv.h
 };
@@ -33,7 +33,7 @@ struct sessions *sessions_new(void)
     return xcalloc(1, sizeof(struct sessions));
 }
 
-static void forget(struct sessions *s, struct session *e)
+static void forget(struct sessions *s, struct session_row *e)
 {
     HASH_DEL(s->all, e);
     s->bytes -= e->size;
@@ -58,15 +58,15 @@ Kv__Answer **sessions_checked(struct sessions *s)
 }
 
 // NULL: the client has no session.
-static struct session *session_of(const struct sessions *s, uint64_t client)
+static struct session_row *session_of(const struct sessions *s, uint64_t client)
 {
-    struct session *e = NULL;
+    struct session_row *e = NULL;
     HASH_FIND(hh, s->all, &client, sizeof client, e);
     return e;
 }
 
 // In the place of the old answer.
-static void keep_answer(struct sessions *s, struct session *e,
+static void keep_answer(struct sessions *s, struct session_row *e,
                         struct slice answer)
 {
     s->bytes = s->bytes - e->size + answer.size;
@@ -79,7 +79,7 @@ enum sessions_verdict sessions_find(const struct sessions *s, uint64_t client,
                                     uint64_t sequence, struct slice *answer)
 {
     // SOLUTION BEGIN 2b; stub: not_implemented("2b sessions_find");
-    const struct session *e = session_of(s, client);
+    const struct session_row *e = session_of(s, client);
     uint64_t last = e == NULL ? 0 : e->last;
     if (client == 0 || sequence == 0)
         return SESSIONS_EXPIRED;
@@ -100,7 +100,7 @@ static void evict(struct sessions *s)
 {
     if (HASH_COUNT(s->all) > SESSIONS_MAX)
         forget(s, s->all);
-    struct session *e = s->all;
+    struct session_row *e = s->all;
     for (; s->bytes > SESSIONS_BYTES_MAX && e->hh.next != NULL; e = e->hh.next)
         if (e->size > 0) {
             e->answered = false;
@@ -113,7 +113,7 @@ void sessions_record(struct sessions *s, uint64_t client, uint64_t sequence,
                      struct slice answer)
 {
     // SOLUTION BEGIN 2b; stub: not_implemented("2b sessions_record");
-    struct session *e = session_of(s, client);
+    struct session_row *e = session_of(s, client);
     if (e != NULL)
         HASH_DEL(s->all, e); // it goes to the end: it is used now
     else
@@ -131,7 +131,7 @@ void sessions_record(struct sessions *s, uint64_t client, uint64_t sequence,
 void sessions_close(struct sessions *s, uint64_t client, uint64_t sequence)
 {
     // SOLUTION BEGIN 2b; stub: not_implemented("2b sessions_close");
-    struct session *e = session_of(s, client);
+    struct session_row *e = session_of(s, client);
     if (e == NULL || sequence <= e->last)
         return; // a duplicate: the session was closed before, or has gone on
     sessions_record(s, client, sequence, slice_of(NULL, 0));
@@ -147,7 +147,7 @@ void sessions_fill(const struct sessions *s, Kv__State *state)
     state->n_sessions = count;
     state->sessions = xcalloc(count + 1, sizeof(Kv__Session *));
     size_t i = 0;
-    for (const struct session *e = s->all; e != NULL; e = e->hh.next) {
+    for (const struct session_row *e = s->all; e != NULL; e = e->hh.next) {
         Kv__Session *session = xmalloc(sizeof *session);
         kv__session__init(session);
         session->client = e->client;
@@ -168,7 +168,7 @@ void sessions_unfill(Kv__State *state)
     state->n_sessions = 0;
 }
 
-static void take_answer(struct sessions *s, struct session *e,
+static void take_answer(struct sessions *s, struct session_row *e,
                         const Kv__Answer *from)
 {
     Kv__Answer answer = *from;
@@ -188,7 +188,7 @@ int sessions_take(struct sessions *s, const Kv__State *state)
         const Kv__Session *from = state->sessions[i];
         if (from->client == 0 || session_of(s, from->client) != NULL)
             return ERR_PROTO;
-        struct session *e = xcalloc(1, sizeof *e);
+        struct session_row *e = xcalloc(1, sizeof *e);
         e->client = from->client;
         e->last = from->last;
         e->closed = from->closed;

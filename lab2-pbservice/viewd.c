@@ -19,7 +19,7 @@
 #define views_current(...) MUTEX_NEEDED(views_current, __VA_ARGS__)
 #define views_acknowledged(...) MUTEX_NEEDED(views_acknowledged, __VA_ARGS__)
 
-struct inspect {
+struct view_inspect {
     Pb__ViewInspect_Service service;
     struct viewd *viewd;
 };
@@ -32,7 +32,7 @@ struct pinged {
 
 struct viewd {
     Pb__ViewService_Service service; // first: handlers find the viewd by it
-    struct inspect inspect;
+    struct view_inspect inspect;
 
     // Constant from viewd_start on.
     struct rpc_server *server;
@@ -158,7 +158,7 @@ static void inspect_status(Pb__ViewInspect_Service *service,
                            const Pb__ViewStatusRequest *request,
                            Pb__ViewStatusReply_Closure reply, void *call)
 {
-    struct viewd *v = ((struct inspect *)service)->viewd;
+    struct viewd *v = ((struct view_inspect *)service)->viewd;
     struct views_server known[VIEWS_SERVERS_MAX];
     Pb__Server servers[VIEWS_SERVERS_MAX];
     Pb__Server *list[VIEWS_SERVERS_MAX];

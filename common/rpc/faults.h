@@ -19,6 +19,10 @@
 #include "common/runtime/events.h"
 #include "common/runtime/self.h"
 
+// Names for the linker: see common/README.md.
+#pragma redefine_extname fault_set_begun_ms course_fault_set_begun_ms
+#pragma redefine_extname fault_begun_ms course_fault_begun_ms
+
 enum {
     FAULT_NODES_MAX = 64, // names a test gives
     FAULT_RULES_MAX = 32,

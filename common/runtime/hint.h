@@ -13,7 +13,8 @@
 
 #include "common/runtime/stack.h"
 
-#pragma redefine_extname hint_note course_hint_note // common/README.md
+// Names for the linker: see common/README.md.
+#pragma redefine_extname hint_note course_hint_note
 
 enum {
     HINTS_MAX = 16,         // of a node; further ones are dropped

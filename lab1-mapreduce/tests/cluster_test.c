@@ -423,7 +423,7 @@ static void report_twice(struct cluster *c, int ticks, const char *next_file)
     cluster_undo(c, hold);
     eventually(c, cluster_sent(c, "w1", "master", method).calls > before, SOON,
                "w1 reports a task");
-    wait_ticks(c, 1); // until the master has received the report
+    cluster_wait_ticks(c, 1); // until the master has received the report
     cluster_clear(c);
     await_held(c, "w1");
 }
@@ -439,7 +439,7 @@ static void a_late_report_finishes_no_other_task(struct cluster *c)
     await_held(c, "w1");
     report_twice(c, 2 * A_WHILE, "part-00000");
     report_twice(c, A_WHILE, "part-00002");
-    wait_ticks(c, 2 * A_WHILE);
+    cluster_wait_ticks(c, 2 * A_WHILE);
     if (status(c).phase == MR__STATUS_REPLY__PHASE__DONE)
         cluster_kill(c, "w1"); // so the output shows what is missing
     else

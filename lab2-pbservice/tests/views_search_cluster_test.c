@@ -90,7 +90,7 @@ static void expect_view(struct world *w, uint64_t number, const char *primary,
                                                   SOON, __FILE__, __LINE__);
     for (ping_all(w); w->view.number < number; ping_all(w)) {
         cluster_wait_more(&wait);
-        wait_ticks(w->c, REST);
+        cluster_wait_ticks(w->c, REST);
     }
     if (!is_view(w->view, number, primary, backup))
         cluster_fail(w->c,

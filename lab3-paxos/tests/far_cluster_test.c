@@ -23,7 +23,7 @@ static void a_client_of_a_far_server_is_served(struct cluster *c)
     delay_calls_of(c, "s3", 2);
     for (int i = 0; i < WRITERS; i++)
         kv_begin_put(c, writers[i], "near", "1");
-    wait_ticks(c, 2); // s1 gets ahead
+    cluster_wait_ticks(c, 2); // s1 gets ahead
     kv_begin_put(c, "c4", "far", "2");
     for (int t = 0; client_result(c, "c4", NULL) == CLIENT_RUNNING; t++) {
         if (t == KV_SOON)
@@ -34,7 +34,7 @@ static void a_client_of_a_far_server_is_served(struct cluster *c)
             kv_done(c, writers[i]);
             kv_begin_put(c, writers[i], "near", "1");
         }
-        wait_ticks(c, 1);
+        cluster_wait_ticks(c, 1);
     }
     kv_done(c, "c4");
     for (int i = 0; i < WRITERS; i++)

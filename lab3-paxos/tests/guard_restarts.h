@@ -50,7 +50,7 @@ static inline void work_a_while(struct cluster *c, struct load *load)
     if (load != NULL)
         load_drift(load, ticks);
     else
-        wait_ticks(c, ticks);
+        cluster_wait_ticks(c, ticks);
 }
 
 // The server dies within one of its next calls, or else some ticks from now.

@@ -212,10 +212,10 @@ static void commit_before_the_vote(struct cluster *c, int count, int ticks)
     start_clerks(c, "c1", before.leader);
     start_clerks(c, "c2", late);
     kv_put(c, "c1", "k", "old");
-    wait_ticks(c, WRITTEN / 2);
+    cluster_wait_ticks(c, WRITTEN / 2);
     await_candidacy(c, count, &before, late);
     kv_put(c, "c1", "k", "new");
-    wait_ticks(c, ticks);
+    cluster_wait_ticks(c, ticks);
     cluster_heal(c);
     cluster_partition(c, before.leader, others(before.leader, count),
                       CUT_SILENT);

@@ -62,7 +62,7 @@ static void one_follower_deposes_no_leader(struct cluster *c)
           r.followers[1]);
     cluster_heal(c);
     kv_done(c, "c1");
-    wait_ticks(c, A_WHILE);
+    cluster_wait_ticks(c, A_WHILE);
     uint64_t probes = cluster_sent(c, NULL, NULL, "Raft.Probe").calls;
     cluster_expect_ge(c, probes, 1, "probes during the partition");
     never(c, cluster_sent(c, NULL, NULL, "Raft.Probe").calls > probes, A_WHILE,
@@ -114,10 +114,10 @@ static void a_refused_copy_does_not_restart_an_append(struct cluster *c)
     eventually(c,
                cluster_sent(c, r.followers[1], NULL, "Raft.Propose").calls > 0,
                SOON, "%s proposes", r.followers[1]);
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
     cluster_clear(c);
     kv_end(c, "c1");
-    wait_ticks(c, 2 * A_WHILE);
+    cluster_wait_ticks(c, 2 * A_WHILE);
     kv_begin_get(c, "c2", "k");
     const Kv__Answer *answer = kv_done(c, "c2");
     int count = 0;
@@ -141,7 +141,7 @@ static void keep_writing(struct cluster *c, unsigned *puts)
         kv_begin(c, client, KV__KIND__PUT, key, slice_of(big_value, BIG),
                  KV_SOON);
     }
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
 }
 
 // During one transfer of the state, clients write more than the state holds.

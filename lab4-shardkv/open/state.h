@@ -20,7 +20,7 @@
 // There is no deadlock: a group that waits in a configuration needs only that
 // its senders adopt that configuration, and they wait only in earlier ones.
 
-struct place {
+struct state_place {
     uint64_t holder; // O3: the shard's last owner; 0: it never had one
     struct kv *kv;   // NULL: its data is not here
 };
@@ -37,7 +37,7 @@ struct outgoing {
 struct group {
     uint64_t gid;
     Shard__Config *config;
-    struct place places[CONFIG_SHARDS_MAX];
+    struct state_place places[CONFIG_SHARDS_MAX];
     struct outgoing *outbox; // the oldest first
     uint64_t served;
 };

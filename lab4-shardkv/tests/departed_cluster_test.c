@@ -11,7 +11,7 @@ static void hand_over_without_replies(struct cluster *c, unsigned shard)
                                              .lose_reply_percent = 100});
     leave(c, "a");
     for (int t = 0; t < SOON && !serves(c, "b1", shard); t++)
-        wait_ticks(c, 1);
+        cluster_wait_ticks(c, 1);
     if (!serves(c, "b1", shard))
         cluster_clear(c);
     await_settled(c, "b");

@@ -65,7 +65,7 @@ static struct calls await_calls(struct cluster *c, int count)
         .caller = &servers[0], .at_a = &servers[0], .at_b = &servers[REPLICAS]};
     has_new_call(c, &calls);
     for (int quiet = 0; count > 0 && quiet < WHILE; quiet++) {
-        wait_ticks(c, 1);
+        cluster_wait_ticks(c, 1);
         if (has_new_call(c, &calls)) {
             count--;
             quiet = 0;
@@ -81,7 +81,7 @@ static unsigned prepare_move(struct cluster *c, unsigned shard,
                              const struct server *stranded)
 {
     ptrdiff_t rank = stranded == NULL ? 1 : (stranded - servers + 1) % REPLICAS;
-    wait_ticks(c, 2 * FLIGHT); // the previous move's calls end
+    cluster_wait_ticks(c, 2 * FLIGHT); // the previous move's calls end
     cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
     unsigned partition = cluster_last_fault(c);
     move(c, shard, 'b');
@@ -122,7 +122,7 @@ static struct straggler strand(struct cluster *c, const struct server *server,
     s.from_peers = cluster_last_fault(c);
     cluster_cut(c, "k1 k2", s.server->name, CUT_REFUSE);
     if (end == ANSWERED)
-        wait_ticks(c, 2 * FLIGHT);
+        cluster_wait_ticks(c, 2 * FLIGHT);
     cluster_partition(c, s.server->name, s.server->others, CUT_REFUSE);
     s.from_others = cluster_last_fault(c);
     return s;
@@ -219,7 +219,7 @@ static void a_shard_survives_the_crash_of_its_first_receiver(struct cluster *c)
     const struct server *alone = move_until(c, shard, 1, NULL).at_b;
     cluster_partition(c, alone->name, alone->peers, CUT_SILENT);
     cluster_partition(c, alone->peers, GROUP_A, CUT_REFUSE);
-    wait_ticks(c, LONG);
+    cluster_wait_ticks(c, LONG);
     cluster_kill(c, alone->name);
     expect_values(c, shard, 'x', 1);
 }
@@ -293,9 +293,9 @@ static void a_repeated_step_of_a_move_changes_nothing(struct cluster *c)
         write_values(c, shard, (char)('0' + i), 1);
         cluster_undo(c, s.from_others);
         if (i == 1)
-            wait_ticks(c, 2 * WHILE);
+            cluster_wait_ticks(c, 2 * WHILE);
         cluster_heal(c);
-        wait_ticks(c, WHILE);
+        cluster_wait_ticks(c, WHILE);
         expect_values(c, shard, (char)('0' + i), 1);
     }
     repeat_during_a_move(c, shard);
@@ -316,9 +316,9 @@ static void meet_in_an_old_move(struct cluster *c, unsigned shard)
     cluster_undo(c, partition);
     cluster_undo(c, s.from_others);
     cluster_undo(c, called.from_others);
-    wait_ticks(c, WHILE / 4);
+    cluster_wait_ticks(c, WHILE / 4);
     cluster_undo(c, called.from_peers);
-    wait_ticks(c, WHILE);
+    cluster_wait_ticks(c, WHILE);
     expect_values(c, shard, 'm', 1);
 }
 
@@ -335,7 +335,7 @@ static void requests_of_an_old_move_change_nothing(struct cluster *c)
         cluster_partition(c, s.server->peers, s.server->others, CUT_REFUSE);
         cluster_undo(c, partition);
         cluster_undo(c, s.from_others);
-        wait_ticks(c, LONG);
+        cluster_wait_ticks(c, LONG);
         expect_values(c, shard, (char)('0' + step), 1);
     }
     meet_in_an_old_move(c, shard);
@@ -355,7 +355,7 @@ static void fall_behind_by_a_move(struct cluster *c, unsigned shard)
     move(c, shard, 'b');
     await_transit(c, "a2", "b2", shard);
     cluster_undo(c, behind);
-    wait_ticks(c, WHILE);
+    cluster_wait_ticks(c, WHILE);
     expect_values(c, shard, 'n', 1);
 }
 
@@ -374,7 +374,7 @@ static void replies_of_an_old_move_change_nothing(struct cluster *c)
             move_until(c, shard, step, s.server);
         cluster_partition(c, GROUP_A, GROUP_B, CUT_REFUSE);
         cluster_undo(c, s.from_peers);
-        wait_ticks(c, WHILE);
+        cluster_wait_ticks(c, WHILE);
         expect_values(c, shard, (char)('0' + step), LARGE);
     }
     fall_behind_by_a_move(c, shard);

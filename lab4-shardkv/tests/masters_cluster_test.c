@@ -360,7 +360,7 @@ static void a_master_that_gives_up_sends_no_answer(struct cluster *c)
     eventually(c, cluster_ran(c, "k3", "m1", "Master.Join") > 0, SOON,
                "the Join of k3 reaches m1");
     cluster_pause(c, "k3");
-    wait_ticks(c, WHILE);
+    cluster_wait_ticks(c, WHILE);
     eventually(c, master_status(c, "m1").waiting == 0, WHILE,
                "m1 gives up a Join at its deadline");
     cluster_resume(c, "k3");

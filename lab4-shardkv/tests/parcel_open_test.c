@@ -35,7 +35,7 @@ START_TEST(a_shard_fits_into_one_log_entry)
     enum { KEYS = GROUP_COMMIT_OPERATION_MAX / STORE_VALUE_MAX };
     struct group g = {.gid = 1, .config = config_new(1)};
     g.config->owners[0] = g.gid;
-    g.places[0] = (struct place){g.gid, kv_new()};
+    g.places[0] = (struct state_place){g.gid, kv_new()};
     for (uint64_t key = 1; key <= KEYS; key++)
         put(&g, key);
     ck_assert_uint_eq(kv_keys(g.places[0].kv), KEYS - 2);

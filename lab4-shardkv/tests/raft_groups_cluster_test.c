@@ -97,7 +97,7 @@ static void all_crash_while_shards_move(struct cluster *c)
     fill_shard(c, "k1", 0);
     begin_join(c, "b");
     for (int i = 0; i < ROUNDS; i++) {
-        wait_ticks(c, 1 + (int)cluster_random(c, SHORT));
+        cluster_wait_ticks(c, 1 + (int)cluster_random(c, SHORT));
         kill_all(c, "mab");
         restart_all(c);
     }

@@ -97,7 +97,7 @@ static void a_late_abort_is_no_refusal(struct cluster *c)
     cluster_pause(c, "k1");
     kv_expect(c, "k2", key_in(0), "new");
     cluster_resume(c, "a1");
-    wait_ticks(c, SHORT);
+    cluster_wait_ticks(c, SHORT);
     cluster_resume(c, "k1");
     txn_end(c, "k1");
     expect_no_claim(c, txn_did_not_run(c, "k1"));
@@ -111,7 +111,7 @@ static void begin_with_a1_following(struct cluster *c)
     cluster_pause(c, "a1");
     kv_expect(c, "k2", key_in(0), "old");
     cluster_resume(c, "a1");
-    wait_ticks(c, SHORT);
+    cluster_wait_ticks(c, SHORT);
     pause_group(c, 'b');
 }
 
@@ -127,11 +127,11 @@ static void make_proposals_late(struct cluster *c)
 // runs.
 static void run_both_copies(struct cluster *c, const char *client)
 {
-    wait_ticks(c, 3);
+    cluster_wait_ticks(c, 3);
     cluster_clear(c);
     client_wait(c, client, SOON);
     resume_group(c, 'b');
-    wait_ticks(c, 2 * LONG);
+    cluster_wait_ticks(c, 2 * LONG);
 }
 
 static void a_repeated_begin_is_no_refusal(struct cluster *c)

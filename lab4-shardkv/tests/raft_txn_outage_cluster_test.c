@@ -107,7 +107,7 @@ static int crowd_step(struct cluster *c, struct crowd *w)
         w->runs[i] = true;
         is_due = w->interval == 0;
     }
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
     return commits;
 }
 

@@ -34,7 +34,7 @@ static void write_for_a_tick(struct cluster *c, bool runs[WRITERS])
         txn_begin(c, name, ops, 2);
         runs[i] = true;
     }
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
 }
 
 static void a_past_clock_error_starves_no_client(struct cluster *c)

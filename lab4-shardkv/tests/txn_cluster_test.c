@@ -131,7 +131,7 @@ static void write_skew_does_not_happen(struct cluster *c)
             await_prepare(c, participant[0], held);
         txn_begin(c, "k2", goes[1 - first], 2);
         if (overtakes) {
-            wait_ticks(c, LATE);
+            cluster_wait_ticks(c, LATE);
             cluster_release(c, held);
         }
         int gone = (txn_answer(c, "k1")->status == TXN__STATUS__OK) +
@@ -248,7 +248,8 @@ static int cost(struct cluster *c, const char *key, const char *other)
     txn_begin(c, "k1", ops, 2);
     int ticks = txn_ticks(c, "k1");
     txn_expect(c, "k1", TXN__STATUS__OK);
-    wait_ticks(c, SHORT); // the decision is on its way to the participant
+    // The decision is on its way to the participant.
+    cluster_wait_ticks(c, SHORT);
     return ticks;
 }
 
@@ -379,7 +380,7 @@ static void disjoint_transactions_do_not_wait(struct cluster *c)
             together += txn_ticks(c, names[i]) - (i > 0);
             txn_expect(c, names[i], TXN__STATUS__OK);
         }
-        wait_ticks(c, SHORT);
+        cluster_wait_ticks(c, SHORT);
     }
     cluster_log(c, "ticks: %d for one, %d for %d", alone, together, MANY);
     if (together > 2 * alone)
@@ -457,7 +458,7 @@ static void a_transaction_outlasts_its_coordinators_socket(struct cluster *c)
     txn_expect(c, "k1", TXN__STATUS__OK);
     RUN(c, "k2", OK, {key.a, "1", "2"}, {key.b, "1", "2"});
     cluster_release(c, held);
-    wait_ticks(c, LATE);
+    cluster_wait_ticks(c, LATE);
     RUN(c, "k3", OK, {key.a, "2", "3"}, {key.b, "2", "3"});
 }
 
@@ -468,7 +469,7 @@ static void a_group_that_is_down_locks_nothing_elsewhere(struct cluster *c)
     pause_group(c, 'b');
     const struct txn_op ops[] = {{key.a, absent, "1"}, {key.b, absent, "1"}};
     txn_begin(c, "k1", ops, 2);
-    wait_ticks(c, SHORT);
+    cluster_wait_ticks(c, SHORT);
     for (int i = 0; i < 3; i++)
         kv_put(c, "k4", key.a, "2");
     resume_group(c, 'b');
@@ -485,7 +486,7 @@ static void slow_transactions_recover_from_a_pause(struct cluster *c)
     pause_group(c, 'b');
     const struct txn_op ops[] = {{key.a, NULL, "1"}, {key.b, NULL, "1"}};
     txn_begin(c, "k1", ops, 2);
-    wait_ticks(c, PAUSE);
+    cluster_wait_ticks(c, PAUSE);
     resume_group(c, 'b');
     int ticks = txn_ticks(c, "k1");
     cluster_log(c, "the transaction has ended after %d ticks", ticks);
@@ -507,7 +508,7 @@ static void a_key_is_free_after_a_late_prepare(struct cluster *c)
                                              .late_percent = 100,
                                              .late_ticks = LATE});
     RUN(c, "k1", OK, {key.a, NULL, "1"}, {key.b, NULL, "1"});
-    wait_ticks(c, 2 * LATE);
+    cluster_wait_ticks(c, 2 * LATE);
     kv_begin_put(c, "k4", participant[0] == 'a' ? key.a : key.b, "2");
     eventually(c, !kv_runs(c, "k4"), PROMPT,
                "the key is unlocked, and the operation of k4 ends");

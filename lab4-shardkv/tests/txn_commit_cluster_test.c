@@ -134,7 +134,7 @@ static int cost(struct cluster *c, const char *groups, unsigned first)
         begin_write(c, "k1", groups, n, '-');
         ticks += txn_ticks(c, "k1");
         txn_expect(c, "k1", TXN__STATUS__OK);
-        wait_ticks(c, PHASE_TWO_CALLS * call_delay());
+        cluster_wait_ticks(c, PHASE_TWO_CALLS * call_delay());
     }
     return ticks;
 }
@@ -190,7 +190,7 @@ static void commit_while_finish_to_c_is_lost(struct cluster *c)
     begin_write(c, "k1", "abc", 0, '-');
     txn_expect(c, "k1", TXN__STATUS__OK);
     kv_expect(c, "k3", key('b', 0), "new");
-    wait_ticks(c, SHORT);
+    cluster_wait_ticks(c, SHORT);
     begin_write(c, "k1", "ac", 1, '-');
     txn_expect(c, "k1", TXN__STATUS__OK);
     cluster_clear(c);

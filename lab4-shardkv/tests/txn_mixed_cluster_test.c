@@ -188,18 +188,18 @@ static void run_round(struct world *w)
     for (int client = 0; client < WAVE; client++)
         draw_transaction(w, client);
     int ticks = below(w, 5) == 0 ? 4 * BRIEF : 2;
-    wait_ticks(w->c, ticks);
+    cluster_wait_ticks(w->c, ticks);
     if (below(w, 2) == 0)
         draw_partition(w);
     for (unsigned group = 0; group < w->groups; group++)
         cluster_undo(w->c, of_prepare[group]);
     ticks = below(w, 8) == 0 ? LONG : 2 * BRIEF;
-    wait_ticks(w->c, ticks);
+    cluster_wait_ticks(w->c, ticks);
     if (below(w, 2) == 0) // decisions are under way by now
         draw_partition(w);
     for (int client = WAVE; client < CLIENTS; client++)
         draw_transaction(w, client);
-    wait_ticks(w->c, BRIEF);
+    cluster_wait_ticks(w->c, BRIEF);
     cluster_clear(w->c);
     cluster_heal(w->c);
     for (int client = 0; client < CLIENTS; client++)

@@ -79,9 +79,9 @@ static unsigned isolate_after_the_vote(struct cluster *c, const char *expected)
                                              .delay_min_ticks = 4,
                                              .delay_max_ticks = 4});
     txn_begin_for(c, "k3", ops[1], 2, PATIENT);
-    wait_ticks(c, 2);
+    cluster_wait_ticks(c, 2);
     cluster_partition(c, "a1", "a2 a3", CUT_SILENT);
-    wait_ticks(c, 6);
+    cluster_wait_ticks(c, 6);
     cluster_clear(c);
     return cluster_last_fault(c);
 }
@@ -124,7 +124,7 @@ static void a_rival_decides_first(struct cluster *c)
         kv_put(c, "k2", key_in(1), "later");
     if (rival_aborts)
         cluster_cut(c, "a2 a3", GROUP_B, CUT_REFUSE);
-    wait_ticks(c, TAKEOVER);
+    cluster_wait_ticks(c, TAKEOVER);
     if (log_returns)
         cluster_undo(c, isolation);
     expect_true_report(c);

@@ -154,7 +154,7 @@ static void a_participant_misses_the_decision(struct cluster *c)
     between_groups.spared = MASTERS " a2 a3 b2 b3 c2 c3";
     cluster_search_begin(c, &between_groups);
     txn_run(c, "k1", ops[0], 3, TXN__STATUS__OK);
-    wait_ticks(c, LATE);
+    cluster_wait_ticks(c, LATE);
     cluster_search_end(c);
     txn_run(c, "k1", ops[1], 3, TXN__STATUS__OK); // sends the low-water mark
     cluster_clear(c);

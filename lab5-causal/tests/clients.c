@@ -259,7 +259,7 @@ int run_do(struct run *r, bool put, int client, int server, int key)
         if (r->ops[i].outcome == UNKNOWN)
             cluster_fail_waiting(r->c, "not available: s%d does not answer c%d",
                                  server, client);
-        wait_ticks(r->c, AGAIN);
+        cluster_wait_ticks(r->c, AGAIN);
     }
     cluster_fail_waiting(
         r->c,
@@ -281,7 +281,7 @@ void run_await(struct run *r, int client, int server, int put)
     for (int waited = 0; waited < SOON; waited += AGAIN) {
         if (run_sees(r, client, server, put))
             return;
-        wait_ticks(r->c, AGAIN);
+        cluster_wait_ticks(r->c, AGAIN);
     }
     cluster_fail_waiting(r->c,
                          "v%d, written at s%d, has not reached s%d in %d ticks",
@@ -320,7 +320,7 @@ void run_settle(struct run *r)
     for (int key = 0; key < KEYS; key++)
         while (used[key] && !has_converged(r, key, waited >= SOON)) {
             waited += 4 * AGAIN;
-            wait_ticks(r->c, 4 * AGAIN);
+            cluster_wait_ticks(r->c, 4 * AGAIN);
         }
 }
 

@@ -32,7 +32,7 @@ static void both_sides_are_kept(struct cluster *c)
             PUT(r, s, s, 1);
             cluster_step_clock(c, server_names[s], (int64_t)-round * HOUR_MS);
         }
-        wait_ticks(c, round < 2 ? 30 : 3 * SOON);
+        cluster_wait_ticks(c, round < 2 ? 30 : 3 * SOON);
         SETTLE(r);
     }
     END(r);
@@ -85,13 +85,13 @@ static void between_servers(struct cluster *c, struct cluster_rule rule)
 static void losses_are_made_up(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, NO_SESSIONS);
-    wait_ticks(c, 20); // an idle server may lengthen its timeouts
+    cluster_wait_ticks(c, 20); // an idle server may lengthen its timeouts
     for (int i = 0; i < 2; i++) {
         between_servers(c,
                         (struct cluster_rule){.lose_request_percent = 100 * i,
                                               .lose_reply_percent = 100});
         PUT(r, 1, 1, i);
-        wait_ticks(c, 30);
+        cluster_wait_ticks(c, 30);
         SETTLE(r);
     }
     END(r);
@@ -106,7 +106,7 @@ static void lose_a_put_that_peers_may_fetch(struct run *r)
     run_start(r, true, 3, 1, 3);
     eventually(c, cluster_is_held(c, "s1") || run_is_idle(r, 3), SOON,
                "s1 writes to its disk, or answers");
-    wait_ticks(c, 10);
+    cluster_wait_ticks(c, 10);
     run_isolate(r);
     run_reboot(r, 1);
     PUT(r, 4, 1, 4);
@@ -205,7 +205,7 @@ static void a_writer_starves_no_write(struct cluster *c)
                 put, SOON);
         GET(r, 1, 1, 1);
         PUT(r, 1, 1, 1);
-        wait_ticks(c, PAUSE);
+        cluster_wait_ticks(c, PAUSE);
     }
     cluster_restart(c, "s2", DISK_KEPT);
     END(r);
@@ -264,10 +264,10 @@ static void only_news_travel(struct cluster *c)
     for (int key = 0; key < KEYS; key++)
         PUT(r, 1, 1 + key % r->servers, key);
     SETTLE(r);
-    wait_ticks(c, 40);
+    cluster_wait_ticks(c, 40);
     uint64_t before = cluster_sent(c, NULL, NULL, NULL).bytes;
     AWAIT(r, 2, 2, PUT(r, 1, 1, 1));
-    wait_ticks(c, 40);
+    cluster_wait_ticks(c, 40);
     uint64_t bytes = cluster_sent(c, NULL, NULL, NULL).bytes - before -
                      cluster_sent(c, "c2", NULL, NULL).bytes;
     if (bytes > 200000)
@@ -342,7 +342,7 @@ static void no_answer_before_its_question(struct cluster *c)
         for (int i = 0; i < 15; i++) {
             GET(r, 3, 3, 2);
             GET(r, 3, 3, 1);
-            wait_ticks(c, 1);
+            cluster_wait_ticks(c, 1);
         }
         SETTLE(r);
     }
@@ -370,11 +370,11 @@ static void interrupt_catching_up(struct run *r)
     cluster_hold_at(c, "s1", CRASH_BEFORE_HANDLER, NULL, 2);
     cluster_hold_at(c, "s3", CRASH_BEFORE_HANDLER, NULL, 2);
     cluster_undo(c, partition);
-    wait_ticks(c, 10);
+    cluster_wait_ticks(c, 10);
     run_isolate(r);
     cluster_release(c, "s1");
     cluster_release(c, "s3");
-    wait_ticks(c, 60); // the calls time out
+    cluster_wait_ticks(c, 60); // the calls time out
     for (int key = 7; key >= 0; key--)
         GET(r, 3, 3, key);
 }
@@ -392,7 +392,7 @@ static void catching_up_is_causal(struct cluster *c)
     for (int i = 0; i < 20; i++) {
         for (int key = 7; key >= 0; key--)
             GET(r, 3, 3, key);
-        wait_ticks(c, 1);
+        cluster_wait_ticks(c, 1);
     }
     SETTLE(r);
     interrupt_catching_up(r);
@@ -410,7 +410,7 @@ static void crash_while_catching_up(struct cluster *c)
         cluster_hold_at(c, "s3", CRASH_AFTER_PUT, NULL, 1);
         cluster_heal(c);
         for (int i = 0; i < SOON && !cluster_is_held(c, "s3"); i++)
-            wait_ticks(c, 1);
+            cluster_wait_ticks(c, 1);
         run_isolate(r);
         run_reboot(r, 3);
         GET(r, 3, 3, 2);

@@ -11,14 +11,14 @@ static void question_and_answer(struct cluster *c)
     unsigned cut = cluster_last_fault(c);
     cluster_search_begin(c, &(struct cluster_search){.late_ticks = 5});
     TRY_PUT(r, 1, 1, 1);
-    wait_ticks(c, 3);
+    cluster_wait_ticks(c, 3);
     TRY_GET(r, 2, 2, 1);
     TRY_PUT(r, 2, 2, 2);
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
     TRY_GET(r, 3, 3, 2);
     TRY_GET(r, 3, 3, 1);
     cluster_undo(c, cut);
-    wait_ticks(c, 3);
+    cluster_wait_ticks(c, 3);
     TRY_GET(r, 3, 3, 2);
     TRY_GET(r, 3, 3, 1);
     cluster_search_end(c);

@@ -294,9 +294,9 @@ void search_stop(struct cluster *c);
 
 void find_gdb_node(struct cluster *c); // exits with status 2 if it has none
 // If one simulated node is chosen, all nodes must start by the second function.
-bool is_simulated_in_gdb(void);
-int spawn_simulated_in_gdb(struct cluster *c, const struct member *home,
-                           struct process_spec spec, struct process **out);
+bool cluster_is_simulated_in_gdb(void);
+int cluster_spawn_in_gdb(struct cluster *c, const struct member *home,
+                         struct process_spec spec, struct process **out);
 bool is_in_gdb(const struct member *home); // as a process
 int spawn_in_gdb(const struct member *home, struct process **out);
 // Call next: ends the test program when gdb ends and the node should run.

@@ -56,7 +56,7 @@ static bool hosts_chosen(const struct member *home)
 
 // --- A simulated node --------------------------------------------------------
 
-bool is_simulated_in_gdb(void)
+bool cluster_is_simulated_in_gdb(void)
 {
     return chosen != NULL && world_is_simulated();
 }
@@ -103,8 +103,8 @@ static bool copy_code(const char *from, const char *to, bool has_symbols)
 
 // The simulation loads DIR/sim/NAME.so for a program DIR/bin/NAME. DIR is named
 // for the node, so that gdb's backtraces name the nodes without symbols.
-int spawn_simulated_in_gdb(struct cluster *c, const struct member *home,
-                           struct process_spec spec, struct process **out)
+int cluster_spawn_in_gdb(struct cluster *c, const struct member *home,
+                         struct process_spec spec, struct process **out)
 {
     const char *name = basename(spec.argv[0]);
     char *top = xasprintf("%s/%s.%u", c->folder, home->name, home->lives + 1);

@@ -155,7 +155,7 @@ bool kv_append_until_deadline(struct cluster *c, const char *direct,
                    !kv_runs(c, direct),
                KV_SOON, "the Append of %s reaches %s", direct, server);
     cluster_pause(c, direct);
-    wait_ticks(c, 2 * DEADLINE_TICKS);
+    cluster_wait_ticks(c, 2 * DEADLINE_TICKS);
     cluster_resume(c, direct);
     return kv_end(c, direct) != NULL;
 }

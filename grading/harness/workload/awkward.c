@@ -187,12 +187,12 @@ static void expect_refusal_to_be_final(struct cluster *c,
                                              .method = "KeyValue.Append"});
     unsigned late = cluster_last_fault(c);
     kv_begin_append(c, l->writer, largest, "x");
-    wait_ticks(c, 2);
+    cluster_wait_ticks(c, 2);
     cluster_undo(c, late);
     cluster_flags(c, flags);
     kv_expect_status(c, l->writer, KV__STATUS__TOO_LARGE);
     kv_put(c, l->reader, largest, "small");
-    wait_ticks(c, LATE);
+    cluster_wait_ticks(c, LATE);
     kv_expect(c, l->reader, largest, "small");
 }
 

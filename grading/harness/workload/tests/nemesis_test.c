@@ -225,7 +225,7 @@ static void wall_clocks_step_and_drift(struct cluster *c)
     for (int percent = -100; percent <= 100; percent += 25) {
         int64_t from_ms = cluster_wall_ms(c, "s2");
         cluster_drift_clock(c, "s1", percent);
-        wait_ticks(c, 1 + (int)cluster_random(c, 9));
+        cluster_wait_ticks(c, 1 + (int)cluster_random(c, 9));
         int64_t now_ms = cluster_wall_ms(c, "s2");
         int64_t expected_ms = skew_ms + (now_ms - from_ms) * percent / 100;
         skew_ms = cluster_wall_ms(c, "s1") - now_ms;

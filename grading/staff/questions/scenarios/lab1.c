@@ -140,7 +140,7 @@ static void a_worker_is_slow(struct cluster *c)
     begin_job(c);
     start_slow_worker(c, "w1");
     cluster_start(c, "w2", "worker");
-    wait_ticks(c, (SILENT + BACKUP) / 2);
+    cluster_wait_ticks(c, (SILENT + BACKUP) / 2);
     cluster_expect_eq(c, reports(c, "w2"), 1,
                       "tasks that w2 has done while w1 works on the other one");
     cluster_release(c, "w1");
@@ -153,7 +153,7 @@ static void a_slow_worker_is_overtaken(struct cluster *c)
     start_slow_worker(c, "w1");
     cluster_start(c, "w2", "worker");
     eventually(c, reports(c, "w2") == 3, SOON, "w2 does all three tasks");
-    wait_ticks(c, 10);
+    cluster_wait_ticks(c, 10);
     cluster_release(c, "w1");
     cluster_expect_exit(c, "w1", 0, SOON);
     cluster_expect_eq(c, reports(c, "w1"), 0,
@@ -165,7 +165,7 @@ static void a_worker_pauses(struct cluster *c)
 {
     begin_job(c);
     pause_when_asking(c, "w1");
-    wait_ticks(c, SILENT + 8);
+    cluster_wait_ticks(c, SILENT + 8);
     cluster_resume(c, "w1");
     expect_done_within(c, SOON);
     cluster_expect_eq(c, reports(c, "w1"), 3, "tasks that w1 runs, of three");
@@ -177,7 +177,7 @@ static void a_worker_pauses_until_after_the_job(struct cluster *c)
     pause_when_asking(c, "w1");
     cluster_start(c, "w2", "worker");
     eventually(c, reports(c, "w2") == 3, SOON, "w2 does all three tasks");
-    wait_ticks(c, 16);
+    cluster_wait_ticks(c, 16);
     cluster_resume(c, "w1");
     cluster_expect_exit(c, "w1", 0, SOON);
     expect_done_within(c, SOON);

@@ -79,7 +79,7 @@ static void a_client_goes_on(struct cluster *c)
     kv_append(c, "c1", "k", "2");
     kv_append(c, "c1", "k", "3");
     cluster_search_end(c);
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
     kv_expect(c, "c2", "k", "123");
 }
 
@@ -89,7 +89,7 @@ static void the_primary_crashes_in_the_end(struct cluster *c)
     cluster_search_begin(c, &messages_only);
     kv_put(c, "c1", "k", "2");
     cluster_search_end(c);
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
     cluster_kill(c, "s1");
     kv_expect(c, "c2", "k", "2");
 }
@@ -105,7 +105,7 @@ static void a_backup_joins_and_takes_over(struct cluster *c)
     eventually(c, view_is(c, "s1", "s2"), SOON, "s2 is the backup of s1");
     kv_put(c, "c1", "k", "2");
     cluster_search_end(c);
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
     cluster_kill(c, "s1");
     kv_expect(c, "c2", "k", "2");
 }
@@ -148,7 +148,7 @@ static void both_servers_pause(struct cluster *c)
     start_server(c, "s3");
     cluster_pause(c, "s1");
     cluster_pause(c, "s2");
-    wait_ticks(c, 2 * DEAD);
+    cluster_wait_ticks(c, 2 * DEAD);
     cluster_resume(c, "s1");
     cluster_resume(c, "s2");
     kv_expect(c, "c1", "k", "1");
@@ -160,7 +160,7 @@ static void the_primary_pauses_as_a_backup_joins(struct cluster *c)
     kv_put(c, "c1", "k", "1");
     cluster_pause(c, "s1");
     start_server(c, "s2");
-    wait_ticks(c, 2 * DEAD);
+    cluster_wait_ticks(c, 2 * DEAD);
     cluster_resume(c, "s1");
     kv_expect(c, "c1", "k", "1");
 }

@@ -43,7 +43,7 @@ static void a_decision_stays_at_its_proposer(struct cluster *c)
     struct peers *p = peers_begin(c, 3);
     lose_requests(c, "s2 s3", "Paxos.Decide");
     peers_decide(p, "s1", 0, "one", SOON);
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
     cluster_clear(c);
     cluster_kill(c, "s1");
     peers_decide(p, "s2", 0, "two", SOON);
@@ -79,7 +79,7 @@ static void an_old_value_stays_at_one_peer(struct cluster *c)
     cluster_clear(c);
     cluster_partition(c, "s1", "s2 s3", CUT_SILENT);
     peers_decide(p, "s2", 0, "two", SOON);
-    wait_ticks(c, 1);
+    cluster_wait_ticks(c, 1);
     cluster_heal(c);
     peers_decide(p, "s1", 0, "three", SOON);
     peers_end(p);

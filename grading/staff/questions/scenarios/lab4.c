@@ -57,7 +57,7 @@ static void a_leave_is_late(struct cluster *c)
     make_late(c, "m1", "Master.Leave", PATIENCE / 2);
     ask(c, "k1", "leave 1");
     ask(c, "k1", "join 1=a1");
-    wait_ticks(c, PATIENCE);
+    cluster_wait_ticks(c, PATIENCE);
     cluster_expect_eq(c, ask(c, "k2", "query")->n_groups, 1,
                       "groups in the newest configuration");
 }
@@ -115,7 +115,7 @@ static void two_groups_are_partitioned_in_a_move(struct cluster *c)
     unsigned shard = begin(c);
     cluster_partition(c, GROUP_A, GROUP_B, CUT_SILENT);
     move(c, shard, 'b');
-    wait_ticks(c, PATIENCE);
+    cluster_wait_ticks(c, PATIENCE);
     cluster_heal(c);
     expect_soon(c, "k2", key_in(shard), "1");
 }
@@ -126,7 +126,7 @@ static void first_servers_lose_their_sockets(struct cluster *c)
     cluster_delete_socket(c, "a1");
     cluster_delete_socket(c, "b1");
     move(c, shard, 'b');
-    wait_ticks(c, PATIENCE);
+    cluster_wait_ticks(c, PATIENCE);
     expect_soon(c, "k2", key_in(shard), "1");
 }
 

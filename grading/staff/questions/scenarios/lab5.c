@@ -31,9 +31,9 @@ static void one_link_is_cut(struct cluster *c)
 static void a_server_is_down_for_a_while(struct cluster *c)
 {
     struct run *r = run_begin(c, 2, NO_SESSIONS);
-    wait_ticks(c, 4);
+    cluster_wait_ticks(c, 4);
     cluster_kill(c, "s1");
-    wait_ticks(c, 8);
+    cluster_wait_ticks(c, 8);
     cluster_restart(c, "s1", DISK_KEPT);
     AWAIT(r, 2, 2, PUT(r, 1, 1, 1));
     END(r);
@@ -75,7 +75,7 @@ static void the_power_fails_during_a_put(struct cluster *c)
     struct run *r = run_begin(c, 2, NO_SESSIONS);
     cluster_hold_at(c, "s1", CRASH_BEFORE_PUT, NULL, 1);
     run_start(r, true, 1, 1, 1);
-    wait_ticks(c, 4);
+    cluster_wait_ticks(c, 4);
     run_reboot(r, 1);
     AWAIT(r, 3, 2, PUT(r, 2, 1, 2));
     END(r);

@@ -24,7 +24,7 @@ static void begin_with(struct cluster *c, int servers, const char *options)
     start_direct(c, "d1", leader);
     ck_assert_str_eq(await_leader(c, NULL).leader, leader);
     kv_put(c, "c1", "k", "1");
-    wait_ticks(c, WRITTEN);
+    cluster_wait_ticks(c, WRITTEN);
 }
 
 static void begin(struct cluster *c)
@@ -67,7 +67,7 @@ static void two_servers_are_candidates_at_once(struct cluster *c)
     cluster_pause(c, "s1");
     cluster_pause(c, "s2");
     cluster_pause(c, "s3");
-    wait_ticks(c, ELECTION);
+    cluster_wait_ticks(c, ELECTION);
     cluster_inject(c, &(struct cluster_rule){.at = "s2 s3",
                                              .delay_percent = 100,
                                              .delay_min_ticks = 4,
@@ -84,7 +84,7 @@ static void a_follower_is_cut_off_and_returns(struct cluster *c)
     begin(c);
     uint64_t term = raft_view(c, "s1").term;
     cluster_partition(c, "s3", "s1 s2", CUT_SILENT);
-    wait_ticks(c, 2 * ELECTION);
+    cluster_wait_ticks(c, 2 * ELECTION);
     cluster_heal(c);
     never(c, raft_view(c, "s1").term > term, ELECTION,
           "the healthy leader s1 is deposed");
@@ -131,10 +131,10 @@ static void an_old_leader_returns(struct cluster *c)
 static void an_old_leader_returns_and_restarts(struct cluster *c)
 {
     an_old_leader_returns(c);
-    wait_ticks(c, WRITTEN);
+    cluster_wait_ticks(c, WRITTEN);
     cluster_fail_power(c, "s1");
     cluster_restart(c, "s1", DISK_KEPT);
-    wait_ticks(c, ELECTION);
+    cluster_wait_ticks(c, ELECTION);
     kv_expect(c, "d1", "other", NULL);
     kv_expect(c, "d1", "k", "2");
 }
@@ -145,9 +145,9 @@ static void a_follower_misses_entries(struct cluster *c)
     cluster_partition(c, "s3", "s1 s2", CUT_SILENT);
     kv_put(c, "c1", "k", "2");
     kv_put(c, "c1", "k", "3");
-    wait_ticks(c, 8);
+    cluster_wait_ticks(c, 8);
     cluster_heal(c);
-    wait_ticks(c, 8);
+    cluster_wait_ticks(c, 8);
     cluster_kill(c, "s2");
     kv_put(c, "c1", "k", "4");
 }
@@ -176,7 +176,7 @@ static void a_follower_needs_a_snapshot(struct cluster *c)
     cluster_partition(c, "s3", "s1 s2", CUT_SILENT);
     for (int i = 0; i < MANY; i++)
         kv_put(c, "c1", "k", "2");
-    wait_ticks(c, ELECTION);
+    cluster_wait_ticks(c, ELECTION);
     cluster_heal(c);
     eventually(c, has_caught_up(c, "s3", "s1"), SOON, "s3 catches up");
 }

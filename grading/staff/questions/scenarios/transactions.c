@@ -85,7 +85,7 @@ static void a_request_is_late(struct cluster *c)
     swap(c, "k1", 1, NULL, "1");
     cluster_clear(c);
     swap(c, "k1", 1, NULL, "2");
-    wait_ticks(c, 2 * LATE);
+    cluster_wait_ticks(c, 2 * LATE);
     expect_values(c, 1, '2');
 }
 
@@ -98,7 +98,7 @@ static void one_message_fails(struct cluster *c)
         c, &(struct cluster_search){.crashes = CRASHES_NONE,
                                     .spared = MASTERS " k1 k2 a2 a3 b2 b3"});
     swap(c, "k1", 2, "0", "1");
-    wait_ticks(c, 2);
+    cluster_wait_ticks(c, 2);
     cluster_search_end(c);
     expect_values(c, 2, '1');
 }
@@ -110,7 +110,7 @@ static void a_prepare_is_late(struct cluster *c)
     make_late(c, "b1", "Groups.Prepare", LATE);
     swap(c, "k1", 2, NULL, "1");
     cluster_clear(c);
-    wait_ticks(c, LATE + 1);
+    cluster_wait_ticks(c, LATE + 1);
     cluster_expect_eq(
         c, count_ends(c, "b"), 0,
         "servers of b at which the finished transaction has locks");
@@ -152,7 +152,7 @@ static void the_votes_are_lost(struct cluster *c)
     const struct txn_op ops[] = {{key_in(0), "0", "1"}, {key_in(1), "0", "1"}};
     txn_begin_for(c, "k1", ops, 2, LATE);
     txn_end(c, "k1");
-    wait_ticks(c, DECIDED);
+    cluster_wait_ticks(c, DECIDED);
     cluster_clear(c);
     expect_values(c, 2, '0');
 }
