@@ -97,6 +97,15 @@ TRACE_WORDS = $(NODE:%=--node %) $(METHOD:%=--method %) $(if $(LOG:0=),--log) \
 
 TAKES_LONGER = make $@ takes $(SCALE.$@) times as long per test; LAB=, PART= and T= pick some
 
+ASAN_MISSES := not checked: data races, and searches with faults; `make test` runs both
+
+# ThreadSanitizer takes each switch between simulated threads for synchronization, so it
+# would pass any race there. The second make expands LINKED, for its own variant.
+UNDER_TSAN         = VARIANT=tsan WITHOUT='$(WITHOUT) $$(LINKED)/tests/lab%-sim'
+TSAN_LEAVES_OUT   := ThreadSanitizer sees no races in simulated labs, so these run only with SIM=1
+TSAN_IS_REPLACED  := with SIM=1, the simulator looks for races itself, as it does in `make test`
+RACE_CHECK_MISSES := not checked: races in searches, unit tests and prebuilt labs
+
 # The tests of grading/ run only if T picks them: many set time limits of their own,
 # and those of the checker take too long.
 SCALE.valgrind := 20

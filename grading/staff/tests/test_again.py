@@ -158,3 +158,13 @@ def test_a_target_honors_its_variables(target, tmp_path):
             assert set(re.findall(rf"\b{name}='?(\w*)", commands)) <= {value}, name
         else:
             assert re.search(effect, commands), name
+
+
+def test_tsan_gives_simulated_labs_only_to_the_simulators_race_check(tmp_path):
+    def programs(*settings):
+        done = make("-n", "tsan", "LAB=0", f"BUILD={tmp_path}", *settings)
+        command = re.findall(r"/run-tests -j .*", done.stdout)[-1]
+        return re.findall(r"(\w+)/tests/lab0-echo/(\S+)", command)
+
+    assert programs() == [("tsan", "cluster_test")]
+    assert ("debug", "cluster_test-sim") in programs("SIM=1")
