@@ -194,7 +194,7 @@ static void explain_jump(uintptr_t target, mcontext_t *registers)
 {
     if (!undo_call(registers))
         postmortem_detail("a function returned to an invalid address; look for "
-                          "a write past a local array with make asan");
+                          "a write past a local array");
     else if (target == 0)
         postmortem_detail("a NULL function pointer was called");
     else

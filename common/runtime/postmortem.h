@@ -19,7 +19,7 @@ enum {
 #define POSTMORTEM_FREED "[freed]"
 #define POSTMORTEM_FREED_CAUSE                                                 \
     "a request or reply was used after it had been released; copy what you "   \
-    "keep of a message. make asan shows where it was released"
+    "keep of a message"
 
 // A crash that need not be a mistake of the code that was running.
 enum postmortem_kind {
