@@ -102,6 +102,11 @@ def name_of_work(book: Book, grade: Grade) -> str:
     return name_of_student(book, grade)
 
 
+def format_amount(total: float) -> str:
+    """Formats a total for the column `points`."""
+    return f"{round(total, DECIMALS):.10g}"
+
+
 def set_points_row(
     purpose: str, who: str, amount: str, reason: str, test: str = ""
 ) -> CsvRow:
@@ -123,6 +128,18 @@ def adopt_lms_grade_row(book: Book, grade: Grade, amount: str, source: str) -> C
     return row._replace(is_for_one_member=is_member)
 
 
+def meaning_rows(book: Book, grade: Grade, doubt: Doubt) -> Iterator[CsvRow]:
+    """Yields a row for each total that a student's overrides may mean."""
+    for meaning in doubt.meanings:
+        row = set_points_row(
+            "to choose one total for each student",
+            name_of_student(book, grade),
+            format_amount(meaning.total),
+            meaning.reason,
+        )
+        yield row._replace(is_for_one_member=has_teammates(book, grade))
+
+
 def typed_grade_rows(
     book: Book, grade: Grade, lms_maximum: float | None
 ) -> Iterator[CsvRow]:
@@ -142,7 +159,7 @@ def typed_grade_rows(
     lab_maximum = score.maximum
     total = typed * lab_maximum / lms_maximum if lms_maximum else typed
     if total <= lab_maximum:
-        amount = f"{round(total, DECIMALS):.10g}"
+        amount = format_amount(total)
         yield adopt_lms_grade_row(book, grade, amount, f"the {cell} in the LMS")
 
 
@@ -194,6 +211,7 @@ def all_rows(book: Book, lms_maximum: float | None) -> Iterator[CsvRow]:
     for grade in book.grades.values():
         for doubt in grade.doubts:
             yield from rows_for_doubt(book, grade, doubt, lms_maximum)
+            yield from meaning_rows(book, grade, doubt)
         yield from incomplete_part_rows(book, grade)
         yield from typed_grade_rows(book, grade, lms_maximum)
 
@@ -243,9 +261,23 @@ def confirm_command(book: Book, student: str) -> str:
     return f"{COMMAND} {shlex.join(words)}"
 
 
+def deletion_remedies(book: Book, grade: Grade) -> Iterator[Remedy]:
+    """Yields a grade with and without each of its outdated rows."""
+    name = book.people.display_name(grade.person)
+    for doubt in grade.confirmable_doubts:
+        for effect in doubt.effects:
+            path, _, line = effect.location.rpartition(":")
+            kept = points.format_number(effect.total_with, "unknown")
+            deleted = points.format_number(effect.total_without, "unknown")
+            yield Remedy(
+                f"if a row no longer applies, delete it from {path}",
+                f"line {line}: {name} has {kept} points with it, {deleted} without it",
+            )
+
+
 def confirm_remedies(book: Book) -> Iterator[Remedy]:
-    """Yields a command for each doubt that `confirm` settles. If students share a
-    doubt, the command names only the first of them."""
+    """Yields a command for each doubt that `confirm` settles, after what the rows in
+    doubt change. If students share a doubt, only the first of them is named."""
     settled: set[str] = set()  # the causes that the commands so far would settle
     for grade in book.grades.values():
         causes: set[str] = set()
@@ -254,6 +286,7 @@ def confirm_remedies(book: Book) -> Iterator[Remedy]:
             causes.update(doubt.new_bases, doubt.evidence)
         if not causes <= settled:
             settled |= causes
+            yield from deletion_remedies(book, grade)
             command = confirm_command(book, book.name_for(grade.person))
             yield Remedy("once a grade is right as it is, run", command)
 

@@ -15,7 +15,6 @@ from grading.commands import regrade
 from grading.commands.download_record import label_of
 from grading.gradebook.ledger import student_names
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.scoring.grades import Decision
 from grading.grader.intake import intake
 from grading.support.errors import Fatal
 
@@ -88,12 +87,6 @@ def labels_needing_predecessor(book: Book) -> set[str]:
     }
 
 
-def overrides_a_test(decision: Decision) -> bool:
-    """Returns whether a decision is an entry of overrides.csv for a test or part,
-    rather than for the total."""
-    return decision.kind == "override" and bool(decision.value.test)
-
-
 def hashes_with_test_overrides(book: Book) -> set[str]:
     """Returns the file hashes of all attempts of the students for whom overrides.csv
     sets the points of a test or part.
@@ -104,6 +97,6 @@ def hashes_with_test_overrides(book: Book) -> set[str]:
     return {
         rated.attempt.result.hash
         for grade in book.grades.values()
-        if any(map(overrides_a_test, grade.decisions))
+        if any(decision.sets_test_or_part for decision in grade.decisions)
         for rated in grade.attempts
     }

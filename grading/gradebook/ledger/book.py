@@ -32,7 +32,13 @@ from grading.gradebook.scoring.doubts import (
     POSSIBLE_GROUP,
     UNMATCHED_SUBMISSION,
 )
-from grading.gradebook.scoring.grades import Attempt, Decision, Grade, RatedAttempt
+from grading.gradebook.scoring.grades import (
+    Attempt,
+    DeadlineInputs,
+    Decision,
+    Grade,
+    RatedAttempt,
+)
 from grading.gradebook.scoring.points import Score
 from grading.gradebook.settings import term_settings
 from grading.gradebook.settings.late_rules import LateRules
@@ -67,6 +73,7 @@ class Book:
 
     # --- deadline_reader.py sets these fields ---
 
+    inputs: DeadlineInputs | None = None  # what the grades are computed from
     grades: dict[str, Grade] = field(default_factory=dict)  # by uid
     # Each submission that counts, with its score.
     scored: list[ScoredResult] = field(default_factory=list)
@@ -162,8 +169,9 @@ class Book:
         }
         self.history.bases = {}
         for decision in decisions:
-            if decision.basis and decision.uids:
-                names = tuple(journal_names.get(uid, uid) for uid in decision.uids)
+            if decision.basis:
+                uids = decision.uids or ()  # a row for the whole class names no one
+                names = tuple(journal_names.get(uid, uid) for uid in uids)
                 self.history.bases[decision.key] = decision.basis._replace(people=names)
 
     def set_grades(self, grades: dict[str, Grade], attempts: list[Attempt]) -> None:

@@ -142,7 +142,8 @@ class DeadlineReader:
         book.manual_maximums = reader.read_all(late_entries)
         book.record_unmatched(attempts)
 
-        grades, errors = evaluation.grade(self._scoring_inputs(reader, used))
+        book.inputs = self._scoring_inputs(reader, used)
+        grades, errors = evaluation.grade(book.inputs)
 
         book.errors += errors
         book.update_history(grades, reader.decisions)

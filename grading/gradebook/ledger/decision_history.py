@@ -31,6 +31,7 @@ from grading.gradebook.records.field_types import check_fields
 from grading.gradebook.records.journal import Journal
 from grading.gradebook.scoring.grades import Attempt, Decision, Facts
 from grading.gradebook.scoring.old_form_doubts import bonus_id
+from grading.gradebook.scoring.points import format_number
 from grading.gradebook.scoring.spelling import normalize
 
 SEPARATOR = "\t"  # between the content, student and number in an entry's key
@@ -100,6 +101,8 @@ def facts_from_json(row: JsonObject) -> Facts:
         attempts=tuple(facts.attempts),
         marked_late=tuple(facts.marked_late),
         dated=tuple(facts.dated),
+        ambiguous_rows=tuple(facts.ambiguous_rows),
+        possible_totals=tuple(facts.possible_totals),
         bonuses=tuple(facts.bonuses),
         people=tuple(facts.people),
     )
@@ -159,6 +162,7 @@ class BasisFinder:
         self.history = history
         self.journal_names = journal_names  # by uid, for authors who are on no roster
         self.occurrences: collections.Counter[str] = collections.Counter()  # by key
+        self.keys: set[str] = set()  # of all entries
         # The entries that depend on an attempt, each with the attempt that it names.
         self.named_attempts: dict[Decision, Attempt | None] = {}
 
@@ -178,6 +182,7 @@ class BasisFinder:
         key = f"{content}{SEPARATOR}{normalize(student)}"
         self.occurrences[key] += 1
         decision.key = f"{key}{SEPARATOR}{self.occurrences[key]}"
+        self.keys.add(decision.key)
         decision.names_an_attempt = named_attempt is not None
         if decision.depends_on_attempt:
             self.named_attempts[decision] = named_attempt
@@ -229,10 +234,16 @@ class BasisFinder:
     ) -> Facts | None:
         """Returns a new entry's basis, which is the facts that were last shown. None
         stands for today's facts."""
-        if not self.history.shown_facts:
+        if not self.history.shown_facts or decision.uids is None:
             return None
         student = self.journal_names_of(decision)[0]
         shown = self.history.shown_facts.get(student, Facts())
+        answered = self._answered_rows(decision, shown)
+        shown = shown._replace(
+            ambiguous_rows=answered,
+            possible_totals=(),
+            points_beneath=shown.points_beneath if answered else "",
+        )
         if decision.kind == "attempt" and decision.value not in shown.attempts:
             return None  # the instructor knows of an attempt that was not shown yet
         if named_attempt:
@@ -241,12 +252,22 @@ class BasisFinder:
                 attempts=(*shown.attempts, named_attempt.label),
                 files=named_attempt.files_hash,
                 test_points=shown.test_points if has_shown_files else "",
+                results=shown.results if has_shown_files else "",
             )
         if not decision.sets_lateness:
             return shown
         if self._replaces_older_time(decision, shown, vanished):
             return shown._replace(is_unclear=True)
         return shown
+
+    def _answered_rows(self, decision: Decision, shown: Facts) -> tuple[str, ...]:
+        """Returns the keys of the ambiguous rows that a new entry answers. An answer
+        sets the total to one of their meanings (scoring/row_order.py)."""
+        if not decision.sets_total or decision.value.out_of:
+            return ()
+        if format_number(decision.value.amount) not in shown.possible_totals:
+            return ()
+        return tuple(key for key in shown.ambiguous_rows if key in self.keys)
 
     def _replaces_older_time(
         self, decision: Decision, shown: Facts, vanished: dict[str, Facts]

@@ -96,8 +96,13 @@ class DecisionReader:
         """Adds an entry of overrides.csv."""
         self.warn_about_decimals(override)
         kind = "excuse" if override.sign == overrides.EXCUSED else "override"
+        value = f"{normalize(override.test)} {override.points_text}"
         if override.student == point_files.EVERYONE:
-            self.decisions.append(Decision(kind, None, override.location, override))
+            self.add(
+                Decision(kind, None, override.location, override),
+                override.student,
+                value,
+            )
             return
         try:
             subject = self.subject_of(override)
@@ -107,7 +112,6 @@ class DecisionReader:
             return
         decision = Decision(kind, subject.uids, override.location, override)
         decision.is_personal = subject.is_personal
-        value = f"{normalize(override.test)} {override.points_text}"
         self.add(decision, override.student, value)
 
     def warn_about_decimals(self, override: Override) -> None:

@@ -186,4 +186,5 @@ def as_ungraded_upload(attempt: Attempt) -> UngradedUpload:
         # An old version recorded some attempts without a hash or a time.
         received=result.seen.last if result.hash else None,
         has_history=bool(result.history),
+        files=result.hash,
     )

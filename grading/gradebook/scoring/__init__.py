@@ -11,6 +11,8 @@ doubt is resolved.
     team_scores.py        decides which members of a team share a score
     adjustments.py        applies the penalty and overrides.py to points.py's score
     doubt_finder.py       finds doubts, with *_doubts.py and outdated.py
+    points_beneath.py     notices other test results beneath a row that sets points
+    row_order.py          notices that the order of overrides decides a total
     doubts.py             the doubts' messages
     spelling.py           compares the instructor's spelling with known names
 

@@ -57,6 +57,15 @@ def positions(attempts: list[Attempt]) -> dict[Attempt, Position]:
     return position
 
 
+def has_unknown_position(upload: Attempt, attempts: list[Attempt]) -> bool:
+    """Returns whether an upload cannot be ordered, since other attempts have times and
+    it has neither a time nor a number."""
+    number_in_lms = upload.result.upload
+    if upload.time or upload.not_after or number_in_lms or upload.by_hand:
+        return False
+    return any(attempt.time for attempt in attempts)
+
+
 def time_received(attempt: Attempt) -> float:
     """Returns when the grader last received an attempt.
 

@@ -5,6 +5,7 @@ Such a reason is called a *doubt*. DoubtFinder.check() collects a grade's doubts
     Is some of the student's work not graded?        work_doubts.py
     Is an upload's time or due date uncertain?       lateness_doubts.py
     Was a decision made for other work?              outdated.py
+    Does the order of overrides decide?              row_order.py
     Is an old overrides.csv ambiguous?               old_form_doubts.py
     Is the total unknown, locked, or for a draft?    this module
 
@@ -18,8 +19,22 @@ dismisses.
 """
 from os.path import basename
 
-from grading.gradebook.scoring import doubts, old_form_doubts, points, rules
-from grading.gradebook.scoring.grades import DRAFT, DeadlineInputs, Doubt, Grade
+from grading.gradebook.scoring import (
+    doubts,
+    old_form_doubts,
+    points,
+    points_beneath,
+    row_order,
+    rules,
+)
+from grading.gradebook.scoring.grades import (
+    DRAFT,
+    DeadlineInputs,
+    Decision,
+    Doubt,
+    Facts,
+    Grade,
+)
 from grading.gradebook.scoring.lateness_doubts import LatenessChecker, may_be_late
 from grading.gradebook.scoring.lateness_entries import LatenessEntries
 from grading.gradebook.scoring.outdated import OutdatedDecisions, OutdatedFinder
@@ -29,7 +44,14 @@ from grading.gradebook.scoring.work_doubts import WorkChecker
 class DoubtFinder:
     """Checks the grades of one deadline."""
 
-    def __init__(self, deadline: DeadlineInputs, entries: LatenessEntries) -> None:
+    def __init__(
+        self,
+        deadline: DeadlineInputs,
+        entries: LatenessEntries,
+        class_bases: dict[Decision, Facts],
+    ) -> None:
+        """class_bases: today's basis of each row that sets points for the class."""
+        self.class_bases = class_bases
         self.deadline = deadline
         self.entries = entries
         self.work = WorkChecker(deadline, entries)
@@ -58,16 +80,19 @@ class DoubtFinder:
     def _attempt_doubts(self, grade: Grade) -> tuple[list[Doubt], list[Doubt]]:
         """Returns two lists for a grade that has an attempt: the doubts about its
         points, and the doubts about the free days that it uses."""
-        finder = OutdatedFinder(grade, self.deadline, self.entries)
+        finder = OutdatedFinder(grade, self.entries, self.class_bases)
         extension = self.lateness.due_date_doubt(grade, finder.rivals)
-        time = self.lateness.time_doubt(grade, is_picked=finder.pick is not None)
+        contradiction = self.lateness.contradiction_doubt(grade, finder.rivals)
+        time = contradiction or self.lateness.time_doubt(
+            grade, is_picked=finder.pick is not None
+        )
         outdated = outdated_doubt(finder.find_all())
         free_days = self.lateness.free_days_doubt(finder.counted, finder.rivals)
         unknown_total = unknown_total_doubt(grade)
 
         if total_is_final(grade, finder):
             draft = None
-            about_points = without_none(extension, outdated)
+            about_points = without_none(extension, contradiction, outdated)
         else:
             draft = draft_doubt(finder)
             manual = manual_points_doubt(grade)
@@ -75,16 +100,36 @@ class DoubtFinder:
                 draft, extension, time, outdated, free_days, unknown_total, manual
             )
         about_points += old_form_doubts.find(grade, self.deadline)
+        ambiguity = self._ambiguity_doubt(grade)
+        if ambiguity and not about_points:  # any other remedy may change its totals
+            about_points = [ambiguity]
+            grade.facts = with_question(grade, ambiguity, self.deadline)
 
         if may_be_late(grade.attempts):
             about_free_days = without_none(draft, extension, time, outdated, free_days)
             if unknown_total and self._total_decides_free_days(grade):
                 about_free_days.append(unknown_total)
+            if ambiguity and ambiguity.meanings[0].total == 0:
+                about_free_days.append(ambiguity)  # work without points uses none
         elif finder.outdated_lateness():
             about_free_days = without_none(time, outdated)
         else:
             about_free_days = without_none(time)
         return about_points, about_free_days
+
+    def _ambiguity_doubt(self, grade: Grade) -> Doubt | None:
+        """Returns a doubt if the grade's overrides may mean several totals."""
+        assert grade.counted is not None
+        meanings = row_order.meanings_of(grade.counted, grade.decisions, self.deadline)
+        if not meanings:
+            return None
+        rows = row_order.open_rows(grade.decisions)
+        totals = [points.format_number(meaning.total) for meaning in meanings]
+        text = doubts.AMBIGUOUS_ROWS.format(
+            entries=", ".join(basename(row.location) for row in rows),
+            totals=" or ".join(totals),
+        )
+        return Doubt(text, meanings=tuple(meanings))
 
     def _total_decides_free_days(self, grade: Grade) -> bool:
         """Returns whether an unknown total leaves the used free days unknown too.
@@ -120,6 +165,18 @@ def without_none(*candidates: Doubt | None) -> list[Doubt]:
     return [doubt for doubt in candidates if doubt]
 
 
+def with_question(grade: Grade, ambiguity: Doubt, deadline: DeadlineInputs) -> Facts:
+    """Returns a grade's facts with what the instructor is asked about its overrides, so
+    that the answer can be recognized later."""
+    rows = row_order.open_rows(grade.decisions)
+    totals = [points.format_number(meaning.total) for meaning in ambiguity.meanings]
+    return grade.facts._replace(
+        ambiguous_rows=tuple(sorted(row.key for row in rows)),
+        possible_totals=tuple(totals),
+        points_beneath=points_beneath.total_beneath(grade, deadline),
+    )
+
+
 def draft_doubt(finder: OutdatedFinder) -> Doubt | None:
     """Returns a doubt if the attempt that counts is a draft, and the instructor has
     neither picked it nor set its total."""
@@ -145,7 +202,8 @@ def outdated_doubt(outdated: OutdatedDecisions) -> Doubt | None:
     )
     # If the instructor confirms the grade, each decision holds for today's facts.
     new_bases = {decision.key: change.facts for decision, change in outdated.items()}
-    return Doubt(text, new_bases=new_bases)
+    effects = tuple(change.effect for change in outdated.values() if change.effect)
+    return Doubt(text, new_bases=new_bases, effects=effects)
 
 
 def unknown_total_doubt(grade: Grade) -> Doubt | None:

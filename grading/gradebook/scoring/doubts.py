@@ -54,6 +54,9 @@ WHICH_UPLOAD = ", for {attempt}, whose files were uploaded before {limit:%F %R}"
 KEEP_DAYS = ", above {entry}, since the last entry counts"
 WRONG_TIME = "{entry} has a time {when}: correct it, or use `confirm`"
 
+# The order of two entries of late.csv would decide the grade.
+CONTRADICTION = "{entries} contradict each other: remove one"
+
 # {earlier} is a doubt of an earlier deadline.
 FREE_DAYS_UNKNOWN = "its late days depend on {earlier}"
 
@@ -65,6 +68,8 @@ ONLY_DRAFT = (
 )
 # An entry was written for other work than today's: see outdated.py.
 OUTDATED = "{entries} may be outdated, since {changes}: correct it, or use `confirm`"
+# The rows of overrides.csv have several meanings: see row_order.py.
+AMBIGUOUS_ROWS = "{entries} may mean {totals} points: add a row that sets the total"
 MANUAL_DIFFERS = points.MANUAL_MISSING.format(
     "a row for a member whose teammates have different points"
 )

@@ -16,7 +16,7 @@ import collections
 import datetime
 from collections.abc import Iterable
 
-from grading.gradebook.scoring import attempt_order, outdated, rules
+from grading.gradebook.scoring import attempt_order, outdated, points_beneath, rules
 from grading.gradebook.scoring.doubt_finder import DoubtFinder
 from grading.gradebook.scoring.grades import (
     DRAFT,
@@ -25,6 +25,8 @@ from grading.gradebook.scoring.grades import (
     UNREADABLE,
     Attempt,
     DeadlineInputs,
+    Decision,
+    Facts,
     Grade,
     RatedAttempt,
 )
@@ -134,7 +136,9 @@ class Evaluation:
         for attempt in attempts:
             if sources[attempt]:
                 uploads = [rated[upload] for upload in sources[attempt]]
-                time_source = rules.choose_time_source(attempt, active_uploads(uploads))
+                time_source = rules.choose_time_source(
+                    attempt, active_uploads(uploads), self.rules
+                )
                 rated[attempt] = self.rate(attempt, time_source)
         return [rated[attempt] for attempt in attempts]
 
@@ -168,9 +172,12 @@ class Evaluation:
             grade.counted = rules.best_attempt(grade.attempts)
             grade.why_counted = "it is the best one"
         else:
-            grade.counted = rules.latest_attempt(grade.attempts)
+            latest = rules.latest_attempt(grade.attempts)
+            grade.counted = rules.original_of(latest, grade.attempts, self.rules)
             grade.why_counted = "it is the latest one"
-            if grade.counted is not grade.attempts[-1]:
+            if grade.counted is not latest:
+                grade.why_counted = f"{latest.attempt.label} only repeats its files"
+            elif latest is not grade.attempts[-1]:
                 grade.why_counted += " that can earn points"
 
     # --- doubts and excuses ---
@@ -184,13 +191,26 @@ class Evaluation:
             if decision.uids and decision.depends_on_attempt:
                 grade = grades[decision.uids[0]]
                 decision.basis = outdated.basis_of(decision, grade, self.deadline)
-        finder = DoubtFinder(self.deadline, self.lateness)
+        class_bases = self.update_class_bases(grades)
+        finder = DoubtFinder(self.deadline, self.lateness, class_bases)
         for grade in grades.values():
             finder.check(grade)
         # Pages and some exports are for a whole team, so any member's doubt counts.
         for grade in grades.values():
             if grade.score and grade.points is not None and not grade.score.doubt:
                 grade.score.doubt = grade.first_doubt
+
+    def update_class_bases(self, grades: dict[str, Grade]) -> dict[Decision, Facts]:
+        """Adds the new attempts to the basis of each row that sets points for the whole
+        class. Returns the bases that these rows would have if they were new."""
+        bases = {}
+        for row in self.decisions.all:
+            if row.uids is None and row.depends_on_attempt:
+                bases[row] = points_beneath.class_basis(row, grades.values())
+                recorded = row.basis.points_by_attempt if row.basis else {}
+                by_label = bases[row].points_by_attempt | recorded
+                row.basis = Facts(points_by_attempt=by_label)
+        return bases
 
     def apply_excuse(self, grade: Grade) -> None:
         """Applies an excuse: the work is omitted, and spends no late day (rule 8)."""

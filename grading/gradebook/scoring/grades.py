@@ -88,6 +88,7 @@ class UngradedUpload(typing.NamedTuple):
     received: float | None = None  # when the grader read a download that had it
     has_history: bool = False  # its download names other uploads, which may count
     is_draft: bool = False
+    files: str = ""  # their hash, if the grader has received them
 
     def is_before(self, attempt: Attempt) -> bool:
         """Returns whether it was certainly uploaded before the attempt."""
@@ -131,6 +132,14 @@ class Facts(typing.NamedTuple):
     days: int | None = None  # how late the attempt that counts is
     # The test points of that attempt: a number, "unknown", or "" if not recorded.
     test_points: str = ""
+    results: str = ""  # a checksum of what each of its tests and parts earns
+    # What a row's test, part or total earns without it; see points_beneath.py.
+    points_beneath: str = ""
+    points_by_attempt: dict[str, str] = {}  # the same by label, for the whole class
+    # The keys of the overrides whose order decides the total, and the totals that they
+    # may mean. In a basis: the rows that it answers; see row_order.py.
+    ambiguous_rows: tuple[str, ...] = ()
+    possible_totals: tuple[str, ...] = ()
     # Added points, such as "ann +2". They reveal if a spreadsheet drops the sign.
     bonuses: tuple[str, ...] = ()
     is_unclear: bool = False  # the entry may have been made for other facts
@@ -197,15 +206,20 @@ class Decision:
         return self.value.sets_points and not self.value.test
 
     @property
+    def sets_test_or_part(self) -> bool:
+        """Whether the entry replaces the points of a test or part."""
+        return self.kind == "override" and bool(self.value.test)
+
+    @property
     def gives_points_without_work(self) -> bool:
         """Whether the entry gives points even to a student who handed in nothing."""
         return self.kind == "manual" or self.sets_total
 
     @property
     def depends_on_attempt(self) -> bool:
-        """Whether a new attempt or due date can make the entry outdated."""
+        """Whether a new attempt, result or due date can make the entry outdated."""
         if self.kind == "override":
-            return self.uids is not None and self.value.sets_points
+            return self.value.sets_points
         if self.kind == "manual":
             return bool(self.value.points)
         return self.kind not in ("due", "excuse")
@@ -293,6 +307,21 @@ class DeadlineInputs:
         return [extension for extension in extensions if extension.uid in team]
 
 
+class Meaning(typing.NamedTuple):
+    """A total that a student's overrides may mean."""
+
+    total: float
+    reason: str  # for the student
+
+
+class Effect(typing.NamedTuple):
+    """What an outdated entry does to a total. None stands for unknown points."""
+
+    location: str  # of the entry
+    total_with: float | None
+    total_without: float | None
+
+
 @dataclasses.dataclass
 class Doubt:
     """Why a grade must not be exported yet, and what `grade confirm` changes."""
@@ -303,6 +332,8 @@ class Doubt:
     evidence: tuple[str, ...] = ()  # the ids of the evidence that `confirm` dismisses
     cause: str = ""  # the doubt of an earlier deadline that this one follows from
     untimed_label: str = ""  # an attempt whose upload time would resolve the doubt
+    effects: tuple[Effect, ...] = ()  # of the outdated entries that set points
+    meanings: tuple[Meaning, ...] = ()  # the totals that the instructor chooses from
 
 
 @dataclasses.dataclass(eq=False)

@@ -151,7 +151,7 @@ class LatenessChecker:
         upload = counted.upload
         attempts = [rated.attempt for rated in grade.attempts]
         is_picked = self.entries.find_pick(attempts) is not None
-        if has_unknown_position(upload, attempts) and not is_picked:
+        if attempt_order.has_unknown_position(upload, attempts) and not is_picked:
             return True  # even a `days` entry does not say whether it is the latest
         if self._has_entry([upload, counted.attempt]):
             return False
@@ -215,6 +215,43 @@ class LatenessChecker:
             return False  # the due date has moved since
         return self.rules.due is not None and time < self.rules.due
 
+    # --- entries whose order would decide ---
+
+    def contradiction_doubt(
+        self, grade: Grade, rivals: list[RatedAttempt]
+    ) -> Doubt | None:
+        """Returns a doubt if two entries pick different attempts, or give an attempt
+        that may count a different lateness."""
+        picks = self.entries.picks_among([rated.attempt for rated in grade.attempts])
+        pairs = [(pick, picks[-1]) for pick in picks if pick.value != picks[-1].value]
+        if self.rules.penalizes_lateness:
+            for rated in rivals:
+                pairs += self._contradictions(rated.attempt, rated.due)
+                pairs += self._contradictions(rated.upload, rated.due)
+        if not pairs:
+            return None
+        entries = " and ".join(basename(entry.location) for entry in pairs[0])
+        return Doubt(doubts.CONTRADICTION.format(entries=entries))
+
+    def _contradictions(
+        self, attempt: Attempt, due: datetime.datetime | None
+    ) -> list[tuple[Decision, Decision]]:
+        """Pairs the last entry about an attempt's lateness with each that differs. A
+        `days` entry below an `uploaded` entry does not: it holds regardless of time."""
+
+        def days_of(entry: Decision) -> int:
+            if entry.kind == "days":
+                return int(entry.value)
+            return self.rules.days_late(due, entry.value) if due else 0
+
+        entries = self.entries.entries_for(attempt)
+        return [
+            (entry, entries[-1])
+            for entry in entries
+            if days_of(entry) != days_of(entries[-1])
+            if (entry.kind, entries[-1].kind) != ("uploaded", "days")
+        ]
+
     # --- the free days ---
 
     def free_days_doubt(
@@ -230,15 +267,6 @@ class LatenessChecker:
                     doubts.FREE_DAYS_UNKNOWN.format(earlier=cause), cause=cause
                 )
         return None
-
-
-def has_unknown_position(upload: Attempt, attempts: list[Attempt]) -> bool:
-    """Returns whether an upload cannot be ordered, since other attempts have times and
-    it has neither a time nor a number."""
-    number_in_lms = upload.result.upload
-    if upload.time or upload.not_after or number_in_lms or upload.by_hand:
-        return False
-    return any(attempt.time for attempt in attempts)
 
 
 def may_be_late(attempts: list[RatedAttempt]) -> bool:

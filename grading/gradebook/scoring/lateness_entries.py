@@ -81,12 +81,15 @@ class LatenessEntries:
     def find_pick(self, attempts: list[Attempt]) -> Decision | None:
         """Returns the last `attempt` entry that picks one of these attempts, or
         None."""
+        picks = self.picks_among(attempts)
+        return picks[-1] if picks else None
+
+    def picks_among(self, attempts: list[Attempt]) -> list[Decision]:
+        """Returns the `attempt` entries that pick one of these attempts."""
         labels = {attempt.label for attempt in attempts}
         uids = {uid for attempt in attempts for uid in attempt.members}
-        for pick in reversed(self.deadline.decisions.about(uids, "attempt")):
-            if pick.value in labels:
-                return pick
-        return None
+        picks = self.deadline.decisions.about(uids, "attempt")
+        return [pick for pick in picks if pick.value in labels]
 
     def default_attempt(self, attempts: list[Attempt]) -> Attempt:
         """Returns the attempt that a new entry is about: the one that the instructor
@@ -97,14 +100,16 @@ class LatenessEntries:
         )
 
     def decision_for(self, attempt: Attempt) -> Decision | None:
-        """Returns the entry that decides the attempt's lateness, or None. The last
-        entry about an uploader wins, or else the last entry about a teammate."""
+        """Returns the entry that decides the attempt's lateness, or None."""
+        entries = self.entries_for(attempt)
+        return entries[-1] if entries else None
+
+    def entries_for(self, attempt: Attempt) -> list[Decision]:
+        """Returns the entries about an attempt's lateness that name an uploader, or
+        else those that name a teammate."""
         if attempt.is_empty:
             # An attempt without work has no stable label, so look up its team instead.
-            entries = self.deadline.decisions.about(attempt.members, "days", "uploaded")
-            return entries[-1] if entries else None
+            return self.deadline.decisions.about(attempt.members, "days", "uploaded")
         entries = self._entries_by_label.get(attempt.label, [])
         about_uploaders = [entry for entry in entries if entry.is_about(attempt.owners)]
-        if about_uploaders:
-            return about_uploaders[-1]
-        return entries[-1] if entries else None
+        return about_uploaders if about_uploaders else entries

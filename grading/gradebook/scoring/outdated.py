@@ -10,10 +10,11 @@ ledger/decision_history.py remembers. This module compares the basis with today'
                                lateness and no entry of its own
     `days` or `uploaded`       Canvas no longer marks the upload as late
     `attempt` (a *pick*)       there is a new attempt
-    points for a test, a       an attempt with other files counts
-    part or a manual item
-    a total that is set        other files count, or the lateness or the test points
-                               have changed
+    points for a manual item   an attempt with other files counts
+    points for a test or part  other files count, or the test or part earns other points
+    a total that is set        other files count, the lateness or the test points have
+                               changed, or a row that it answers is gone (row_order.py)
+    points for the whole class the same attempt earns other points (points_beneath.py)
 
 A decision is one *entry* of the instructor's CSV files, and this module uses both words
 for it. A *label*, such as ann@3fa2c1, identifies an attempt. Facts.dated has the labels
@@ -22,16 +23,22 @@ of the attempts whose lateness a `days` or `uploaded` entry sets.
 `rated.attempt` is an attempt, and `rated.upload` is the attempt that gives it its time.
 They differ only if the instructor has graded a corrected copy of a student's upload.
 
-Extensions, excuses, adjustments such as -10%, and entries for the whole class are never
-outdated.
+Extensions, excuses, and adjustments such as -10% are never outdated.
 """
 import datetime
 import typing
 
-from grading.gradebook.scoring import adjustments, old_form_doubts, points, rules
+from grading.gradebook.scoring import (
+    adjustments,
+    old_form_doubts,
+    points,
+    points_beneath,
+    rules,
+)
 from grading.gradebook.scoring.grades import (
     DeadlineInputs,
     Decision,
+    Effect,
     Facts,
     Grade,
     RatedAttempt,
@@ -40,7 +47,6 @@ from grading.gradebook.scoring.lateness_entries import LatenessEntries
 from grading.support.text import plural
 
 UNCLEAR_ATTEMPT = "it is unclear which attempt it was written for"
-UNKNOWN_POINTS = "unknown"  # a value of Facts.test_points
 
 
 class Change(typing.NamedTuple):
@@ -48,6 +54,7 @@ class Change(typing.NamedTuple):
 
     text: str  # completes "since ..."
     facts: Facts  # what the entry is for if the instructor confirms it
+    effect: Effect | None = None  # of an entry that sets points
 
 
 OutdatedDecisions = dict[Decision, Change]
@@ -68,7 +75,7 @@ def test_points_of(grade: Grade, deadline: DeadlineInputs) -> str:
             decision for decision in grade.decisions if not decision.is_personal
         ]
         score = adjustments.score(counted, decisions, deadline).score
-    return points.format_number(score.test_points, UNKNOWN_POINTS)
+    return points.format_number(score.test_points, points_beneath.UNKNOWN)
 
 
 def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
@@ -80,6 +87,9 @@ def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
     if grade.counted is None:
         return Facts(due=due, bonuses=bonuses)
     attempts = [rated.attempt for rated in grade.attempts]
+    results = ""
+    if points_beneath.is_tested(grade):
+        results = points_beneath.checksum_of(grade.counted.attempt.result)
     return Facts(
         attempts=tuple(attempt.label for attempt in attempts),
         marked_late=tuple(
@@ -91,6 +101,7 @@ def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
         due=due,
         days=grade.counted.days_late,
         test_points=test_points_of(grade, lateness.deadline),
+        results=results,
         bonuses=bonuses,
     )
 
@@ -114,6 +125,8 @@ def basis_of(decision: Decision, grade: Grade, deadline: DeadlineInputs) -> Fact
         names_attempt = decision.kind == "attempt" or decision.names_an_attempt
         is_unclear = has_differing_attempts(grade) and not names_attempt
         basis = today._replace(due=basis.due, is_unclear=is_unclear)
+    if decision.sets_test_or_part:
+        basis = points_beneath.with_points_beneath(basis, decision, grade, deadline)
     if not basis.test_points and basis.files == today.files:
         basis = basis._replace(test_points=today.test_points)
     return basis._replace(dated=decision.attempt_labels)
@@ -153,9 +166,15 @@ class OutdatedFinder:
     """Finds the outdated entries of one grade. The grade must have an attempt."""
 
     def __init__(
-        self, grade: Grade, deadline: DeadlineInputs, lateness: LatenessEntries
+        self,
+        grade: Grade,
+        lateness: LatenessEntries,
+        class_bases: dict[Decision, Facts],
     ) -> None:
+        """class_bases: today's basis of each row that sets points for the class."""
         assert grade.counted is not None
+        deadline = lateness.deadline
+        self.class_bases = class_bases
         self.grade = grade
         self.counted = grade.counted
         self.today = grade.facts
@@ -257,20 +276,42 @@ class OutdatedFinder:
         basis = decision.basis
         if basis is None:
             return ""
+        beneath = points_beneath.describe_change(decision, self.grade, self.deadline)
+        if decision.uids is None:
+            return beneath
         if basis.is_unclear:
             return UNCLEAR_ATTEMPT
         if basis.files != self.today.files:
             return self._change_of_attempt(basis)
         if not decision.sets_total:
-            return ""
-        changes = self._change_of_lateness(basis), self._change_of_test_points(basis)
-        return ", and ".join(filter(None, changes))
+            return beneath
+        changes = [self._change_of_lateness(basis), self._change_of_test_points(basis)]
+        if self._answered_rows(basis) != basis.ambiguous_rows:
+            changes.append("a row that it includes was changed or removed")
+        return ", and ".join(filter(None, changes)) or beneath
+
+    def _answered_rows(self, basis: Facts) -> tuple[str, ...]:
+        """Returns the keys of the rows that a total answers, if they still exist."""
+        keys = {decision.key for decision in self.grade.decisions}
+        return tuple(key for key in basis.ambiguous_rows if key in keys)
+
+    def _basis_if_confirmed(self, decision: Decision) -> Facts:
+        """Returns today's basis of an override or manual entry."""
+        assert decision.basis is not None
+        if decision.uids is None:
+            return self.class_bases[decision]
+        return self.today._replace(
+            points_beneath=points_beneath.todays_points(
+                decision, self.grade, self.deadline
+            ),
+            ambiguous_rows=self._answered_rows(decision.basis),
+        )
 
     def _change_of_test_points(self, basis: Facts) -> str:
         """Describes how the test points have changed since a total was set; "" if they
         have not."""
         before, now = basis.test_points, self.today.test_points
-        if not before or now in ("", UNKNOWN_POINTS, before):
+        if not before or now in ("", points_beneath.UNKNOWN, before):
             return ""
         return f"the test points were {before} and are {now}"
 
@@ -310,15 +351,21 @@ class OutdatedFinder:
         if not suspects:
             return {}
         # Try all decisions, none of the suspects, and all but each single suspect.
-        totals = {
-            self._total(decisions, without=[]),
-            self._total(decisions, without=suspects),
+        total = self._total(decisions, without=[])
+        totals_without = {
+            decision: self._total(decisions, without=[decision])
+            for decision in suspects
         }
-        totals |= {self._total(decisions, without=[decision]) for decision in suspects}
+        totals = {total, self._total(decisions, without=suspects)}
+        totals.update(totals_without.values())
         if len(totals) == 1 and not self._may_need_other_total(decisions):
             return {}
         return {
-            decision: Change(self.change_of_work(decision), self.today)
+            decision: Change(
+                self.change_of_work(decision),
+                self._basis_if_confirmed(decision),
+                Effect(decision.location, total, totals_without[decision]),
+            )
             for decision in suspects
         }
 

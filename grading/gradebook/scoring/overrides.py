@@ -86,6 +86,32 @@ def find_test(override: Override, tests: list[Test]) -> Test:
     return matches[0]
 
 
+class Target(typing.NamedTuple):
+    """What an override is about: a test, a part, or with neither the total."""
+
+    title: str = ""  # of the test
+    part: str | None = None
+
+
+def target_of(override: Override, result: Result) -> Target:
+    """Returns what an override is about. Raises Fatal if it names no single test."""
+    parts_by_title = {normalize(f"part {part}"): part for part in result.parts}
+    part = parts_by_title.get(normalize(override.test))
+    if part is not None:
+        return Target(part=part)
+    if override.test:
+        return Target(title=find_test(override, result.tests).title)
+    return Target()
+
+
+def find_target(override: Override, result: Result) -> Target | None:
+    """Like target_of(), but returns None for an error. Scoring reports that error."""
+    try:
+        return target_of(override, result)
+    except Fatal:
+        return None
+
+
 def fit_to_maximum(override: Override, scope: str, maximum: float) -> Override:
     """Returns the override, with points such as "45 of 100" scaled to `maximum`. Raises
     Fatal if the override's points exceed the maximum.
@@ -116,15 +142,14 @@ def apply_override(
     """
     if not result.tests:
         return  # the attempt's tests are not known yet
-    parts_by_title = {normalize(f"part {part}"): part for part in result.parts}
-    part = parts_by_title.get(normalize(override.test))
+    title, part = target_of(override, result)
     if part is not None:
         tests = [test for test in result.tests if test.part == part]
         maximum = shares.total(test.points for test in tests)
         applied.parts[part] = fit_to_maximum(override, "part", maximum)
-    elif override.test:
-        test = find_test(override, result.tests)
-        applied.tests[test.title] = fit_to_maximum(override, "test", test.points)
+    elif title:
+        maximum = next(test.points for test in result.tests if test.title == title)
+        applied.tests[title] = fit_to_maximum(override, "test", maximum)
     else:
         maximum = shares.total(test.points for test in result.tests) + manual_max
         applied.total.append(fit_to_maximum(override, "lab", maximum))

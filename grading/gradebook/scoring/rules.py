@@ -15,7 +15,7 @@ uploads. A RatedAttempt is an attempt with its lateness and penalty.
 import datetime
 
 from grading.gradebook.scoring import points
-from grading.gradebook.scoring.attempt_order import has_same_files
+from grading.gradebook.scoring.attempt_order import has_same_files, has_unknown_position
 from grading.gradebook.scoring.grades import Attempt, Grade, RatedAttempt
 from grading.gradebook.settings.late_rules import LateRules
 
@@ -23,7 +23,7 @@ from grading.gradebook.settings.late_rules import LateRules
 
 
 def choose_time_source(
-    attempt: Attempt, candidates: list[RatedAttempt]
+    attempt: Attempt, candidates: list[RatedAttempt], rules: LateRules
 ) -> RatedAttempt:
     """Returns the upload whose time an archive graded by hand inherits: the one with
     the same files, or else the last one that was not too late (rule 2)."""
@@ -32,7 +32,7 @@ def choose_time_source(
     ]
     if identical:
         return identical[-1]
-    return prefer_not_too_late(candidates)[-1]
+    return original_of(prefer_not_too_late(candidates)[-1], candidates, rules)
 
 
 def acceptance_id(draft: Attempt) -> str:
@@ -59,6 +59,46 @@ def latest_attempt(attempts: list[RatedAttempt]) -> RatedAttempt:
     return eligible_attempts(attempts)[-1]
 
 
+def earlier_copies(
+    rated: RatedAttempt, attempts: list[RatedAttempt]
+) -> list[RatedAttempt]:
+    """Returns the attempts with the same files that directly precede one, newest first.
+    Barred attempts are skipped, since they would not count without it either."""
+    copies = []
+    for earlier in reversed(attempts[: attempts.index(rated)]):
+        if earlier.why_barred:
+            continue
+        if earlier.attempt.files_hash != rated.attempt.files_hash:
+            break
+        copies.append(earlier)
+    return copies
+
+
+def may_be_less_late(earlier: RatedAttempt, later: RatedAttempt) -> bool:
+    """Returns whether an earlier attempt is less late than a later one, or may be."""
+    if later.days_late == 0:
+        return False
+    if earlier.days_late is None or later.days_late is None:
+        return True
+    return earlier.days_late < later.days_late
+
+
+def original_of(
+    rated: RatedAttempt, attempts: list[RatedAttempt], rules: LateRules
+) -> RatedAttempt:
+    """Returns the attempt that counts in place of one that only repeats its files, so
+    that uploading them again costs nothing (rule 1). Usually that is `rated` itself."""
+    if rated.why_barred or not rules.penalizes_lateness:
+        return rated
+    if has_unknown_position(rated.upload, [other.attempt for other in attempts]):
+        return rated  # lateness_doubts.py asks for its time
+    original = rated
+    for earlier in earlier_copies(rated, attempts):
+        if may_be_less_late(earlier, original):
+            original = earlier
+    return original
+
+
 def best_attempt(attempts: list[RatedAttempt]) -> RatedAttempt:
     """Returns the attempt with the most test points after the penalty (rule 1, with
     attempt = "best"). Ties go to fewer free days, and then to the latest."""
@@ -79,7 +119,10 @@ def rival_attempts(
     if rules.attempt == "best" or grade.counted.why_barred:
         return grade.attempts
     # A later attempt is barred, but might not be with another lateness.
-    return grade.attempts[grade.attempts.index(grade.counted) :]
+    first = grade.counted
+    if first.days_late != 0:  # an earlier upload of its files might be less late
+        first = [first, *earlier_copies(first, grade.attempts)][-1]
+    return grade.attempts[grade.attempts.index(first) :]
 
 
 def rank_for_best(rated: RatedAttempt) -> tuple[float, int]:

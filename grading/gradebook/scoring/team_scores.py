@@ -14,7 +14,7 @@ handed it in, and its *members* are the owners and their teammates.
 import dataclasses
 
 from grading.formats.submission_names import name_of
-from grading.gradebook.scoring import adjustments
+from grading.gradebook.scoring import adjustments, row_order
 from grading.gradebook.scoring.grades import (
     DeadlineInputs,
     Decision,
@@ -81,6 +81,7 @@ class TeamScorer:
     ) -> None:
         """Scores the attempt with these decisions, and stores the score in each of the
         grades."""
+        decisions = row_order.answers_last(decisions)
         adjusted = adjustments.score(rated, decisions, self.deadline)
         self.errors |= dict.fromkeys(adjusted.errors)
         rated.free_days_used = adjusted.free_days

@@ -89,6 +89,9 @@ class WorkChecker:
             return not upload.is_before(grade.attempts[-1].upload)
         if self.rules.attempt == "best" or grade.counted.why_barred:
             return True
+        if grade.counted.days_late != 0 and self.rules.penalizes_lateness:
+            if upload.files == grade.counted.upload.files_hash:
+                return True  # the attempt may only repeat this upload (rule 1)
         return not upload.is_before(grade.counted.upload)
 
     def _is_too_late(

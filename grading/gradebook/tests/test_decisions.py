@@ -1,5 +1,6 @@
 """Tests whom a row of overrides.csv changes, when a row is in doubt, and that each
 printed remedy can be pasted."""
+import itertools
 import re
 import shlex
 
@@ -15,6 +16,7 @@ Ann Ames,901,ann@example.edu,red
 Bob Birch,902,bob@example.edu,red
 Cy Cole,903,cy@example.edu,
 """
+ZERO, BONUS = "cy,set,0,,copied work", "*,add,2,,the lab was too long"
 ON_TIME = "2020-10-24 10:00:00 -04:00"
 WORKSHEET = (
     "Identifier,Full name,Email address,Status,Group,Grade,Maximum grade,"
@@ -143,6 +145,53 @@ def test_a_total_is_in_doubt_if_the_test_points_beneath_it_change(course, cause)
     assert "the test points were 10 and are 15" in course.run("explain", "cy")
     course.run("confirm", "1-a", "cy")
     assert course.points()[2] == "14"
+
+
+@pytest.mark.parametrize("is_reported", [True, False])
+@pytest.mark.parametrize("who", ["cy", "submission_2"])
+@pytest.mark.parametrize("target", ["one", "part I"])
+def test_points_for_a_test_or_part_are_in_doubt_if_it_earns_other_points(
+    course, target, who, is_reported
+):
+    course.grade()
+    course.override(NEW, f"{who},set,8,{target},a leak", "red,set,5,one,nearly right")
+    if is_reported:
+        assert course.points() == ["35", "35", "8"]
+    course.term.draft = edition(15, 25)
+    course.run("term", "correct", "1")
+    assert course.points()[2] == "?"
+    if is_reported:
+        assert course.points()[0] == "30", "the team's test still earns nothing"
+    output = course.run("export", "1-a", "junit")
+    assert "line 2: Cy Cole has 8 points with it, 15 without it" in output
+    course.run("confirm", "1-a", "cy")
+    assert course.points()[2] == "8"
+
+
+def test_partial_credit_is_in_doubt_once_the_test_passes(course):
+    course.grade()
+    course.override(NEW, "bob,set,5,one,nearly right")
+    assert course.points() == ["30", "35", "10"]
+    path = course.term.top / OUT / "students/lab1/submission_1.json"
+    path.write_text(path.read_text().replace('"fail"', '"pass"'))
+    assert course.points() == ["40", "?", "10"]
+    assert "Bob Birch has 35 points with it, 40 without it" in course.run(
+        "export", "1-a", "junit"
+    )
+
+
+def test_points_for_the_class_are_in_doubt_only_where_a_result_has_changed(course):
+    course.grade(red="one")
+    course.override(NEW, "*,set,5,one,our fault")
+    assert course.points() == ["5", "5", "5"]
+    later = 3, "Ann Ames", 901, ON_TIME.replace("10:00", "11:00"), "two"
+    course.run("1-a", course.term.download([later]))
+    assert course.points() == ["35", "35", "5"], "they hold for a new upload"
+    course.term.draft = edition(15, 25)
+    course.run("term", "correct", "1")
+    assert course.points() == ["30", "30", "?"]
+    course.run("confirm", "1-a", "cy")
+    assert course.points() == ["30", "30", "5"]
 
 
 @pytest.mark.parametrize("cause", ["edit", "announced edit"])
@@ -278,5 +327,73 @@ def test_either_row_for_attempts_in_unknown_order_picks_one(course):
     course.run("1-a", f"{course.term.place}/a", roster=TEAMS)
     course.run("export", "1-a", "junit")
     assert "to pick one attempt" in course.output
-    course.paste()
-    assert course.points()[2] in ("10", "30")
+    rows = re.findall(r"^    (attempt,.*)", course.output, re.MULTILINE)
+    points = set()
+    for row in rows:
+        course.term.write(f"{OUT}/late.csv", f"rule,value,student\n{row}")
+        points.add(course.points()[2])
+    assert points == {"10", "30"}
+
+
+# --- rows with several meanings ----------------------------------------------
+
+
+def offered_rows(course):
+    course.run("export", "1-a", "junit")
+    lines = re.search(r"to choose one total.*\n((?:    .*\n)+)", course.output)[1]
+    return [line.strip() for line in lines.splitlines()]
+
+
+def answered(course, choice):
+    """Returns the rows for Cy's zero, the bonus and the chosen answer."""
+    course.grade()
+    course.override(NEW, ZERO, BONUS)
+    assert course.points() == ["32", "32", "?"]
+    rows = [ZERO, BONUS, offered_rows(course)[choice]]
+    course.override(NEW, *rows)
+    course.points()
+    return rows
+
+
+@pytest.mark.parametrize("choice, points", [(0, "0"), (1, "2")])
+def test_either_printed_row_settles_the_grade_in_any_order(course, choice, points):
+    for rows in itertools.permutations(answered(course, choice)):
+        course.override(NEW, *rows)
+        assert course.points() == ["32", "32", points]
+
+
+def test_the_printed_rows_have_the_reasons_and_the_form_of_the_file(course):
+    course.grade()
+    course.override(OLD, "only bob,,0,copied,,", "*,,+2,too long,,")
+    assert offered_rows(course) == [
+        "only bob@example.edu,,0,copied,,",
+        "only bob@example.edu,,2,copied; too long,,",
+    ]
+
+
+def test_a_total_that_was_not_offered_is_no_answer(course):
+    course.grade()
+    course.override(NEW, ZERO, BONUS)
+    course.points()
+    course.override(NEW, "cy,set,7,,appeal", BONUS)
+    assert course.points()[2] == "?"
+    course.override(NEW, "cy,set,9,,appeal and bonus", BONUS)
+    assert course.points()[2] == "9"
+
+
+def test_a_later_bonus_is_a_new_question(course):
+    course.override(NEW, *answered(course, 1), "*,add,1,,another one")
+    assert "may mean 2 or 3 points" in course.run("report", "1-a")
+
+
+@pytest.mark.parametrize("change", ["the zero is lifted", "another late penalty"])
+def test_an_answer_is_in_doubt_if_what_it_was_computed_from_changes(course, change):
+    course.term.write(f"{OUT}/late.csv", "rule,value,student\ndays,1,cy")
+    rows = answered(course, 1)
+    if change == "the zero is lifted":
+        course.override(NEW, *rows[1:])
+    else:
+        course.term.settle("percent_a_day = 20")
+    assert course.points()[2] == "?"
+    course.run("confirm", "1-a", "cy")
+    assert course.points()[2] == "2"

@@ -301,9 +301,11 @@ def test_confirm_resolves_no_other_doubt(course):
 
 def test_one_member_of_a_team_is_penalized_alone(course):
     course.canvas(50, "one two", listed=TEAM)
-    course.decide("overrides", "only Bob Birch,,-50%,did not help,,", "red,,-4,slow,,")
-    assert "Bob Birch 40 16" in course.run("report", "1-a")
-    assert course.exported() == {"Ann": "36", "Bob": "16"}
+    course.decide(
+        "overrides", "only Bob Birch,,-50%,did not help,,", "red,,-10%,slow,,"
+    )
+    assert "Bob Birch 40 18" in course.run("report", "1-a")
+    assert course.exported() == {"Ann": "36", "Bob": "18"}
     pages = sorted((course.term.top / "grades/lab1-a/pages").iterdir())
     assert sorted("did not help" in page.read_text() for page in pages) == [False, True]
     course.decide("overrides", "only Bob Birch,one,0,did not help,,")

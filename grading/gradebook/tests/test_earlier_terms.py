@@ -1,4 +1,4 @@
-"""Opens terms that versions 6.0 to 8.0 wrote, with the commands of stored_term.py.
+"""Opens terms that versions 6.0 to 9.0 wrote, with the commands of stored_term.py.
 The Moodle term was graded from data/moodle/4.5: `drafts` as 1-a, and `berlin` as 1-b.
 """
 import shutil
@@ -37,6 +37,28 @@ def opened(term, name, commit="e7bd3682"):
     return before
 
 
+def test_a_term_of_version_9_keeps_its_points(term):
+    before, _ = copied(term, "overrides", "78b2f9fc")
+    assert list(before.values()) == ["44", "22", "37", "22", "33.5", "excused"]
+    stored = shown_grades.load(f"{term.top}/grades/lab1-a").grades
+    assert "1-a: points changed" not in term.run("report", "1-a")
+    assert shown_grades.load(f"{term.top}/grades/lab1-a").grades == stored
+
+
+def test_a_lifted_zero_and_a_repeated_upload_of_version_9_are_corrected(term):
+    _, before = opened(term, "overrides", "78b2f9fc")
+    assert (before["Dee Dunn"], before["Eva Egg"]) == ("2", "26")
+    assert shown(term, "b") == before | {"Dee Dunn": "?", "Eva Egg": "32"}
+
+
+def test_points_for_a_test_from_version_9_are_in_doubt_after_a_correction(term):
+    copied(term, "overrides", "78b2f9fc")
+    term.draft = edition(8, 32)
+    term.run("term", "correct", "1")
+    in_doubt = [name for name, points in shown(term, "a").items() if points == "?"]
+    assert in_doubt == ["Cy Cole", "Dee Dunn"]
+
+
 def test_a_term_of_version_8_keeps_its_points(term):
     before, _ = opened(term, "teams", "807a397e")
     assert before == {
@@ -49,7 +71,8 @@ def test_a_term_of_version_8_keeps_its_points(term):
         "Gus Gray": "12",
     }
     term.run("report", "1-a")
-    assert shown(term, "a") == before
+    # Bob's bonus and his penalty in percent give other points in the other order.
+    assert shown(term, "a") == before | {"Bob Birch": "?"}
 
 
 def test_a_penalty_that_version_8_applied_twice_is_in_doubt(term):
@@ -57,6 +80,10 @@ def test_a_penalty_that_version_8_applied_twice_is_in_doubt(term):
     assert (before["Ann Ames"], before["Cy Cole"]) == ("32.4", "31")
     assert shown(term, "b") == before | {"Ann Ames": "?", "Bob Birch": "?"}
     term.run("confirm", "1-b", "Ann Ames")
+    assert "may mean 32.4 or 33.4 points" in term.run("explain", "Ann Ames")
+    with open(term.top / "grades/lab1-b/overrides.csv", "a") as file:
+        file.write("Ann Ames,,32.4,as before,,\n")
+    term.run("report", "1-b")
     assert shown(term, "b") == before
 
 

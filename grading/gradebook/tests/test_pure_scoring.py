@@ -25,6 +25,7 @@ PURE = (
     "re",
     "typing",
     "unicodedata",
+    "zlib",
     "grading.support.errors",
     "grading.support.text",
     "grading.gradebook.settings.late_rules.LateRules",

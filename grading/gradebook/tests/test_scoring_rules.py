@@ -15,6 +15,7 @@ from grading.gradebook.tests.scoring_inputs import (
     outcome,
     override,
     result_of,
+    ungraded,
     upload,
 )
 from grading.results import evidence
@@ -184,8 +185,8 @@ def test_an_entry_about_the_uploader_beats_one_about_a_teammate():
     def total(*entries):
         return outcome(upload("a", 9, members=TEAM), *entries)
 
-    assert total(entry("days", 3), entry("days", 1), entry("days", 2, "bob")) == 36
-    assert total(entry("days", 1, "bob"), entry("days", 2, "bob")) == 32
+    assert total(entry("days", 1), entry("days", 2, "bob")) == 36
+    assert total(entry("days", 2, "bob")) == 32
 
 
 def test_a_new_entry_is_about_the_last_readable_upload_or_the_pick():
@@ -236,7 +237,7 @@ def test_points_without_work_take_the_last_entry_about_lateness():
         ([override(40, "+")], 40),
         ([override(100, "-", is_percent=True)], 0),
         ([override(50, "-", is_old_form=True)], 0),
-        ([override(20), override(50, "+", is_percent=True)], 30),
+        ([override(20, "+", is_percent=True)], 32.4),
     ],
 )
 def test_overrides_of_the_total_follow_the_penalty(decisions, total):
@@ -394,7 +395,7 @@ def test_an_unreadable_upload_needs_a_total():
     damaged = upload("a", 0, rejected="damaged")
     assert ann(damaged).points is None
     assert outcome(damaged, override(2, "+")) == points.UNREADABLE
-    assert outcome(damaged, override(20), override(2, "+")) == 22
+    assert outcome(damaged, override(20)) == 20
     blocked = upload("a", 0, rejected="disk full", has_obstacle=True)
     assert outcome(blocked) == evidence.OBSTACLE
 
@@ -464,3 +465,37 @@ def test_an_attempt_with_work_gets_only_the_overrides_of_those_it_counts_for():
     own = upload("own", 0, owners=["bob"], members=["bob"])
     grades = grades_of(upload("a", -1, members=TEAM), own, override(5, "-", "bob"))
     assert [grades[uid].points for uid in TEAM] == [40, 35]
+
+
+# --- the same files again ----------------------------------------------------
+
+
+def again(label, day, **fields):
+    """An upload with the files of the upload "a"."""
+    return upload(label, day, hash="a", **fields)
+
+
+@pytest.mark.parametrize(
+    "items, total",
+    [
+        ([upload("a", 0), again("b", 3)], 40),
+        ([upload("a", 1), again("b", 2), again("c", 3)], 36),
+        ([upload("a", 0), upload("x", 1), again("b", 3)], 28),
+        ([upload("a", 0), upload("x", 1, rejected="damaged"), again("b", 3)], 40),
+        ([upload("a", 0, is_draft=True), again("b", 3)], 28),
+        ([upload("a", 1), again("b", 3), entry("days", 0)], 40),
+        ([upload("a", 0), again("b", 3), entry("attempt", "b")], 28),
+        ([upload("a", 0), again("b", 3), upload("fixed", by_hand=True)], 40),
+        ([upload("a", 0, number=1), again("b", None, number=2, late=True)], 40),
+        ([ungraded(0, files="a"), again("b", 3)], doubts.NOT_GRADED_YET),
+        ([ungraded(0, files="x"), again("b", 3)], 28),
+        ([upload("a", 0), ungraded(1), again("b", 3)], doubts.NOT_GRADED_YET),
+    ],
+)
+def test_files_that_would_count_anyway_keep_their_time(items, total):
+    assert outcome(*items) == total
+
+
+def test_files_that_come_again_need_the_time_of_the_first_upload():
+    grade = ann(upload("a", number=1, late=True), again("b", 3, number=2))
+    assert grade.doubts[0].untimed_label == "a"

@@ -18,7 +18,8 @@ UPLOADS = [
 ]
 POINTS = {
     "Ann Ames": "40",
-    "Bob Birch": "21",
+    "Bob Birch": "overrides.csv:2, overrides.csv:3, overrides.csv:4 may mean 21 or 22 "
+    "points: add a row that sets the total",
     "Cy Cole": "31.5",
     "Dee Dunn": "31.5",
     "Müller, Éva": "18",
