@@ -23,8 +23,17 @@ LAST = titles(Use.LAST)
 NUMBER = titles(Use.NUMBER)
 KEYS = titles(Use.KEY, Use.LOGIN)
 LOGINS = titles(Use.LOGIN)
-TEAMS = titles(Use.TEAM)
+# If a list has several such columns, the earliest title counts. A list that has a
+# "team" too may mean a tutorial by "group".
+TEAMS = ("team", *titles(Use.TEAM))
 TIMES = titles(Use.TIME)
+# The id that reports show is the first of these: the one that each course system lists
+# first, then any other, and last an address.
+SHOWN_IDS = (
+    *("id", "canvas user id", "sid", "orgdefinedid", "id number", "username"),
+    *(title for title in titles(Use.KEY) + LOGINS if "mail" not in title),
+    *KEYS,
+)
 # Kinds of ids. Any other kind is called by its column's title.
 CANVAS_ID, LOGIN, EMAIL = "canvas user id", "login", "email"
 KNOWN = {*NAMES, *LAST, *NUMBER, *KEYS}
@@ -145,8 +154,14 @@ def whole_number(text: str) -> str:
 
 
 def cells_of(table: Table, row: list[str], *names: str) -> list[str]:
-    """Returns the row's nonempty cells in columns with these titles."""
-    return [cell for title, cell in zip(table.titles, row) if title in names and cell]
+    """Returns the row's nonempty cells in columns with these titles, in the order of
+    `names`, so that the order of the columns decides nothing."""
+    ranked = [
+        (names.index(title), cell)
+        for title, cell in zip(table.titles, row)
+        if title in names and cell
+    ]
+    return [cell for _, cell in sorted(ranked)]
 
 
 def first_of(cells: list[str]) -> str:
@@ -160,7 +175,7 @@ def cell_of(table: Table, row: list[str], use: Use) -> str:
 def person_in(table: Table, index: int, row: list[str]) -> Person | None:
     """Returns the student in a row, or None if the row is not a student's."""
     full_name = full_name_in(table, row)
-    ids = cells_of(table, row, *KEYS)
+    ids = cells_of(table, row, *SHOWN_IDS)
     participant = cell_of(table, row, Use.NUMBER)
     name = full_name or participant or min(ids, default="")
     if not name or POINTS_POSSIBLE.match(name):
@@ -168,7 +183,7 @@ def person_in(table: Table, index: int, row: list[str]) -> Person | None:
     if is_staff(table, row) or is_test_student(table, row):
         return None
     number = number_of(participant)
-    work, team = status_in(table, row), cell_of(table, row, Use.TEAM)
+    work, team = status_in(table, row), first_of(cells_of(table, row, *TEAMS))
     times = [time for time in cells_of(table, row, *TIMES) if time != "-"]
     return Person(
         row=index,

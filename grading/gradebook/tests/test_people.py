@@ -4,6 +4,7 @@ the submission.
 Each class has the same people: two of one name, one with an accent and an
 apostrophe, one who has handed in nothing.
 """
+import itertools
 import json
 import os
 import shutil
@@ -13,7 +14,7 @@ from unittest import mock
 
 import pytest
 
-from grading.formats import people, submission_names
+from grading.formats import people, spreadsheet, submission_names
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.reports import class_page, class_remarks
@@ -153,7 +154,7 @@ CASES: list[Case] = [
         "Name,Email,SID,Role\nKim Lee,kl1@u.example,71,Student\nKim Lee,"
         "kl2@u.example,72,Student\nZo\xeb O'Dea,,zod,Student\nMax Roe,,74,Student"
         "\nIda Boss,,1,Instructor\n",
-        {"Kim Lee kl2@u.example": AT, "Zo\xeb O'Dea zod + Max Roe 74": AT},
+        {SECOND: AT, "Zo\xeb O'Dea zod + Max Roe 74": AT},
     ),
     (
         "Blackboard, with a _ in a login",
@@ -732,3 +733,13 @@ def test_who_csv_can_give_the_test_students_upload_to_a_student(place, collect):
     book = book_with(place, GRADEBOOK, [attempt])
     assert not book.people.is_test_student(attempt)
     assert credited(book) == {"studenttest_49": ["Ann Ames"]}
+
+
+def test_the_order_of_a_rosters_columns_changes_no_person():
+    cells = {"name": "Ann Ames", "email": "ann@example.edu", "id": "901"}
+    cells |= {"login": "aames", "group": "Monday", "team": "Red"}
+    for titles in itertools.permutations(cells):
+        text = f"{','.join(titles)}\n{','.join(map(cells.get, titles))}\n"
+        table = spreadsheet.table_in("roster.csv", text.encode(), people.KNOWN)
+        [ann] = people.people_of(table)
+        assert (ann.id, ann.team) == ("901", "Red")
