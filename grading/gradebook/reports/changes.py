@@ -26,12 +26,11 @@ from grading.gradebook.records import grading_dir
 from grading.gradebook.reports.shown_grades import (
     DOUBT_KEY,
     NO_GRADE,
-    OVERRIDES_KEY,
     ShownGrade,
+    ShownOverride,
     ShownState,
     format_grades,
     load,
-    overrides_in,
     save,
 )
 from grading.gradebook.scoring.overrides import EXCUSED
@@ -56,30 +55,29 @@ FACT_NAMES = {
 # --- comparing ---------------------------------------------------------------
 
 
-def describe_override(test: str, points: str) -> str:
+def describe_override(override: ShownOverride) -> str:
     """Describes an override with the words of overrides.csv, such as "subtract 5"."""
-    if points == EXCUSED:
+    points = override.points
+    if override.sign == EXCUSED:
         return "excuse"
-    if points == "+0":
-        return "comment"
-    if points.startswith("+"):
-        return f"add {points[1:]}"
-    if points.startswith("-"):
-        return f"subtract {points[1:]}"
-    if test:
-        return f'set "{test}" to {points}'
+    if override.sign == "+":
+        return "comment" if points == "0" else f"add {points}"
+    if override.sign == "-":
+        return f"subtract {points}"
+    if override.test:
+        return f'set "{override.test}" to {points}'
     return f"set the total to {points}"
 
 
-def change_of_overrides(old: str, new: str) -> str:
+def change_of_overrides(old: list[ShownOverride], new: list[ShownOverride]) -> str:
     """Describes which overrides are new, and which were removed."""
-    before = collections.Counter(overrides_in(old))
-    after = collections.Counter(overrides_in(new))
+    before = collections.Counter(old)
+    after = collections.Counter(new)
     phrases = []
-    for test, points in (after - before).elements():
-        phrases.append(f"new override: {describe_override(test, points)}")
-    for test, points in (before - after).elements():
-        phrases.append(f"removed override: {describe_override(test, points)}")
+    for override in (after - before).elements():
+        phrases.append(f"new override: {describe_override(override)}")
+    for override in (before - after).elements():
+        phrases.append(f"removed override: {describe_override(override)}")
     return "; ".join(phrases) if phrases else "the overrides are in another order"
 
 
@@ -87,12 +85,24 @@ def describe_change(fact: str, old: str, new: str) -> str:
     """Describes the change of one input, such as "team changed from Bob to Cy"."""
     if fact == DOUBT_KEY:
         return new or "no longer in doubt"
-    if fact == OVERRIDES_KEY:
-        return change_of_overrides(old, new)
     name = FACT_NAMES.get(fact, fact)
     if not old:
         return f"{name}: {new}"
     return f"{name} changed from {old} to {new or 'none'}"
+
+
+def causes_by_input(old: ShownGrade, new: ShownGrade) -> dict[str, str]:
+    """Describes each input that has changed, by its name. The doubt comes last."""
+    causes = {
+        fact: describe_change(fact, old.facts[fact], value)
+        for fact, value in new.facts.items()
+        if fact in old.facts and old.facts[fact] != value
+    }
+    if old.overrides != new.overrides:
+        causes["overrides"] = change_of_overrides(old.overrides, new.overrides)
+    if DOUBT_KEY in causes:
+        causes[DOUBT_KEY] = causes.pop(DOUBT_KEY)
+    return causes
 
 
 def describe_causes(old: ShownGrade, new: ShownGrade) -> list[str]:
@@ -105,15 +115,12 @@ def describe_causes(old: ShownGrade, new: ShownGrade) -> list[str]:
             for fact, value in new.facts.items()
             if value
         ]
+        if new.overrides:
+            facts.append(
+                f"overrides: {', '.join(map(describe_override, new.overrides))}"
+            )
         return [UNKNOWN_CAUSE, *facts]
-    changed = [
-        describe_change(fact, old.facts[fact], value)
-        for fact, value in new.facts.items()
-        if fact in old.facts and old.facts[fact] != value
-    ]
-    if not changed:
-        return ["changed points or weights"]
-    return changed
+    return list(causes_by_input(old, new).values()) or ["changed points or weights"]
 
 
 class PointsChange(typing.NamedTuple):
@@ -153,8 +160,8 @@ def without_repetition(changes: list[PointsChange]) -> list[str]:
 
 def first_changed_fact(old: ShownGrade, new: ShownGrade) -> str:
     """Returns the name of the first input that differs, or "other causes"."""
-    changed = (fact for fact in new.facts if old.facts.get(fact) != new.facts[fact])
-    return next(changed, "other causes")
+    added = [fact for fact in new.facts if fact not in old.facts]
+    return next(iter([*added, *causes_by_input(old, new)]), "other causes")
 
 
 def change_of_doubt(old: ShownGrade, new: ShownGrade) -> str:

@@ -5,9 +5,10 @@ computed from. changes.py compares these with today's, to say what has changed a
 An entry looks like this:
 
     {"name": "Ann Ames", "points": "36", "most": "40",
-     "facts": {"attempt": "ann@3fa2c1", "tests": "36", "lateness": "on time", ...}}
+     "facts": {"attempt": "ann@3fa2c1", "tests": "36", "lateness": "on time", ...},
+     "overrides": [{"test": "", "sign": "-", "points": "10%"}]}
 
-The fields of both classes below are stored under their names, so they cannot be
+The fields of the classes below are stored under their names, so they cannot be
 renamed. Grades are keyed by uid, which identifies a student throughout the term.
 
 `rated` is an attempt with its lateness, and `grade.counted` is the one that counts. A
@@ -17,6 +18,7 @@ import dataclasses
 import json
 import os
 import re
+import typing
 from collections.abc import Collection
 from pathlib import Path
 
@@ -32,9 +34,20 @@ from grading.support.storage import write_changed
 FILE = "shown.json"
 NO_GRADE = "no grade"  # the points of a student who no longer has a grade
 DOUBT_KEY = "open"  # the key in ShownGrade.facts for why the grade is withheld
-OVERRIDES_KEY = "overrides"  # its text is like "put, then get 6, -10%, 45 of 100"
-# Matches the test, if any, and the points of each override in that text.
-OVERRIDE = re.compile(r"(?:(.*?) )??(excused|[+-]?[\d.]+(?:%| of [\d.]+)?)(?:, |$)")
+# Up to 9.0, the overrides were one of the facts, as a text such as
+# "put, then get 6, -10%, 45 of 100". This matches each one's test, sign and points.
+OLD_OVERRIDE = re.compile(
+    r"(?:(.*?) )??(?:(excused)|([+-]?)([\d.]+(?:%| of [\d.]+)?))(?:, |$)"
+)
+
+
+@dataclasses.dataclass(frozen=True)
+class ShownOverride:
+    """A row of overrides.csv as last shown."""
+
+    test: str  # "" for the total
+    sign: str  # as in Override
+    points: str  # such as "6", "10%" or "45 of 100"; "" for an excuse
 
 
 @dataclasses.dataclass
@@ -48,6 +61,7 @@ class ShownGrade:
     facts: dict[str, str] = dataclasses.field(default_factory=dict)
     # The identifiers_of() the doubts that `confirm` would have settled.
     confirmable: list[str] = dataclasses.field(default_factory=list, compare=False)
+    overrides: list[ShownOverride] = dataclasses.field(default_factory=list)
 
     @property
     def doubt(self) -> str:
@@ -76,13 +90,23 @@ class ShownState:
     offered: dict[str, list[str]] = dataclasses.field(default_factory=dict)
 
 
+def grade_from_json(fields: dict[str, typing.Any]) -> ShownGrade:
+    """Converts a stored grade, of this or an earlier version."""
+    grade = ShownGrade(**fields)
+    grade.overrides = [ShownOverride(**row) for row in fields.get("overrides", [])]
+    old_text = grade.facts.pop("overrides", "")
+    for test, excused, sign, points in OLD_OVERRIDE.findall(old_text):
+        grade.overrides.append(ShownOverride(test, excused or sign, points))
+    return grade
+
+
 def load(directory: str) -> ShownState:
     """Reads shown.json; returns an empty state if the file does not exist."""
     path = Path(directory, FILE)
     try:
         stored = json.loads(path.read_bytes())
         return ShownState(
-            {uid: ShownGrade(**fields) for uid, fields in stored["grades"].items()},
+            {uid: grade_from_json(fields) for uid, fields in stored["grades"].items()},
             stored["stale"],
             stored.get("withheld", {}),
             dict(stored.get("remarks", {})),
@@ -216,11 +240,6 @@ def inputs_of(book: Book, grade: Grade) -> dict[str, str]:
         f"{item} {format_number(points)}"
         for item, points in grade.applied.manual.items()
     ]
-    overrides = [
-        f"{decision.value.test} {decision.value.points_text}".strip()
-        for decision in grade.decisions
-        if decision.kind in ("override", "excuse")
-    ]
     free_days_before = ""
     if rated and book.rules.free_days:
         free_days_before = str(rated.free_days_left)
@@ -232,15 +251,21 @@ def inputs_of(book: Book, grade: Grade) -> dict[str, str]:
         "lateness": format_lateness(rated) if rated else "",
         "free days before": free_days_before,
         "manual points": ", ".join(manual_points),
-        OVERRIDES_KEY: ", ".join(overrides),
         DOUBT_KEY: grade.doubt,
     }
 
 
-def overrides_in(text: str) -> list[tuple[str, str]]:
-    """Returns the test and the points of each override in a grade's inputs. The test is
-    "" for the total."""
-    return OVERRIDE.findall(text)
+def overrides_of(grade: Grade) -> list[ShownOverride]:
+    """Returns a grade's overrides and its excuse."""
+    rows = [
+        decision.value
+        for decision in grade.decisions
+        if decision.kind in ("override", "excuse")
+    ]
+    return [
+        ShownOverride(row.test, row.sign, row.points_text.removeprefix(row.sign))
+        for row in rows
+    ]
 
 
 def format_grade(book: Book, grade: Grade) -> ShownGrade:
@@ -255,7 +280,9 @@ def format_grade(book: Book, grade: Grade) -> ShownGrade:
         points = format_points(score.parts, score.manual_items, grade.points)
         maximum = format_number(score.maximum)
     confirmable = identifiers_of(grade.confirmable_doubts)
-    return ShownGrade(name, points, maximum, inputs_of(book, grade), confirmable)
+    return ShownGrade(
+        name, points, maximum, inputs_of(book, grade), confirmable, overrides_of(grade)
+    )
 
 
 def stored_uid(book: Book, uid: str) -> str:

@@ -89,4 +89,18 @@ def test_an_earlier_releases_grades_list_their_new_doubts(announce, place, facts
     ],
 )
 def test_a_change_names_only_the_overrides_that_differ(old, new, description):
-    assert changes.describe_change("overrides", old, new) == description
+    def stored_by_version_9(text):
+        fields = {"name": "ann", "points": "20", "facts": {"overrides": text}}
+        return shown_grades.grade_from_json(fields).overrides
+
+    before, after = stored_by_version_9(old), stored_by_version_9(new)
+    assert changes.change_of_overrides(before, after) == description
+
+
+def test_a_tests_name_may_look_like_a_list_of_overrides(place):
+    rows = [shown_grades.ShownOverride("after 3, 4 servers agree", "", "6")]
+    grade = shown_grades.ShownGrade("ann", "20", overrides=rows)
+    shown_grades.save(place, shown_grades.ShownState({"ann": grade}))
+    stored = shown_grades.load(place).grades["ann"].overrides
+    description = 'new override: set "after 3, 4 servers agree" to 6'
+    assert changes.change_of_overrides([], stored) == description
