@@ -10,10 +10,11 @@ its points. An *override* is the instructor's change of a test's points.
 """
 import html
 import sys
+import textwrap
 
 from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.reports import doubts, outcomes, student_page
+from grading.gradebook.reports import compiler_errors, doubts, outcomes, student_page
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.points import Score
 from grading.results import hidden_tests
@@ -22,6 +23,7 @@ from grading.support import terminal
 from grading.support.text import clean
 
 FAILED_TESTS_MAX = 10  # the most that a comment names
+MESSAGE_MAX = 500  # the characters of a failure's message in a comment
 
 
 def print_remark(text: str) -> None:
@@ -74,6 +76,37 @@ def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
     return [clean(line) for line in lines] + notes
 
 
-def worksheet_comment(book: Book, result: Result, score: Score) -> str:
-    """Returns the feedback as one line of HTML, as Moodle's worksheet expects."""
-    return html.escape("; ".join(feedback_lines(book, result, score)), quote=False)
+def failure_lines(book: Book, result: Result) -> list[str]:
+    """Returns what a report says about the first failures: each one's message, and the
+    command that repeats it."""
+    result = book.masked_result(result)
+    if not result.built:
+        return [compiler_errors.summarize_build_log(result.build_log)]
+    failures = [
+        (answer.test, answer.message, answer.again)
+        for answer in outcomes.caps_from_checks(result)
+    ]
+    for test in outcomes.failures_to_explain(result):
+        run = result.run_of(test)
+        assert run is not None
+        failures.append((test.name, run["message"], run.get("again", "")))
+    lines = []
+    for name, message, command in failures[:FAILED_TESTS_MAX]:
+        message = compiler_errors.without_host_details(message)
+        lines.append(f"{name}: {textwrap.shorten(message, MESSAGE_MAX)}")
+        if command:
+            lines.append(f"to repeat it: {command}")
+    return lines
+
+
+def worksheet_comment(
+    book: Book, result: Result, score: Score, replaces_report: bool = False
+) -> str:
+    """Returns the feedback as one line of HTML, as Moodle's worksheet expects.
+
+    replaces_report: the student gets no report, so the failures are explained too.
+    """
+    lines = feedback_lines(book, result, score)
+    if replaces_report:
+        lines += [" ".join(clean(line).split()) for line in failure_lines(book, result)]
+    return html.escape("; ".join(filter(None, lines)), quote=False)

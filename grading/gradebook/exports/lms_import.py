@@ -52,6 +52,7 @@ from grading.gradebook.exports.import_formats import (
     MAXIMUM_ROW_LABEL,
     ImportFormat,
 )
+from grading.gradebook.exports.report_paths import lacks_moodle_upload
 from grading.gradebook.exports.roster_cells import RosterCells
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.reports import shown_grades
@@ -351,7 +352,8 @@ class ImportFile:
             return False
         student_id = self.cells.student_id(row)
         old_comment = row[comment_index]
-        new_comment = worksheet_comment(self.book, grade.result, score)
+        replaces_report = lacks_moodle_upload(self.book, grade.result)
+        new_comment = worksheet_comment(self.book, grade.result, score, replaces_report)
         if self.history.accept_comment(student_id, old_comment, new_comment):
             row[comment_index] = new_comment
             return normalize_cell(old_comment) != normalize_cell(new_comment)

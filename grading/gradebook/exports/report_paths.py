@@ -164,6 +164,15 @@ def moodle_directories(book: Book, result: Result) -> list[str]:
     return list(name_by_number.values())
 
 
+def lacks_moodle_upload(book: Book, result: Result) -> bool:
+    """Returns whether a group's work came only by hand, such as by email. Moodle shows
+    a group's number only in a download, so no file can then be addressed to it."""
+    attempts = book.grades_by_submission[result.name][0].attempts
+    paths = [rated.attempt.result.path for rated in attempts]
+    has_upload = any("_assignsubmission_" in path for path in paths)
+    return is_moodle_group_work(book) and not has_upload
+
+
 def report_files(
     lms_name: str, book: Book, result: Result, score: Score
 ) -> dict[str, bytes]:

@@ -9,7 +9,8 @@ exported again only if it changes. The journal, the grading directory's log of e
 records what each zip contained.
 
 A report is left out if its grade is in doubt, or if it could reach anyone but its
-authors (report_paths.py).
+authors (report_paths.py). Teammates with different grades get one common report
+(team_report.py).
 
 A Book has one deadline's grades. Each submission that counts has a Result, with its
 test outcomes, and a Score. A *doubt* is a reason to withhold a grade. Its *evidence* is
@@ -21,15 +22,17 @@ import os
 import zipfile
 from pathlib import Path
 
+from grading.gradebook.exports import team_report
 from grading.gradebook.exports.feedback import feedback_lines, print_remark
 from grading.gradebook.exports.report_paths import (
     is_moodle_group_work,
+    lacks_moodle_upload,
     may_be_misread,
     report_files,
     shared_uploads,
     would_reach_teammates,
 )
-from grading.gradebook.ledger.book import Book
+from grading.gradebook.ledger.book import Book, ScoredResult
 from grading.gradebook.records import events
 from grading.gradebook.records.events import ReportsExported
 from grading.gradebook.records.journal import Journal
@@ -42,6 +45,7 @@ from grading.support.text import plural
 
 # Why a report has no path in the zip, for the systems with a reason of their own.
 WHY_NO_PATH = {"moodle": "Moodle has no name that reaches only their authors"}
+SEEN_BY_TEAMMATES = "teammates would see them"
 
 
 def is_withheld(book: Book, result: Result, score: Score) -> bool:
@@ -113,10 +117,40 @@ class ReportZip:
         self.new_files: dict[str, bytes] = {}  # those that were not delivered yet
         self.new_checksums: dict[str, str] = {}  # by the names of their pages
         self.shared_uploads = shared_uploads(lms_name, book)
+        self.in_comments: list[str] = []  # the students who get no file from Moodle
+        # By label: the reports that are each for only some members of a team.
+        split: dict[str, list[ScoredResult]] = collections.defaultdict(list)
         for result, score in book.scored:
-            # The export lists the withheld students with their doubts.
-            if not is_withheld(book, result, score) and self._belongs_in_zip(result):
-                self._add(result, score)
+            if would_reach_teammates(lms_name, book, result):
+                label = book.counted_attempt(result).attempt.label
+                split[label].append((result, score))
+            elif self._is_due(result, score):
+                self._add(book, result, score, pages=[result])
+        for reports in split.values():
+            if all(self._is_due(result, score) for result, score in reports):
+                self._add_for_team([result for result, _ in reports])
+
+    def _is_due(self, result: Result, score: Score) -> bool:
+        """Returns whether this export should hand out a report. The export lists the
+        withheld students with their doubts."""
+        return not is_withheld(self.book, result, score) and self._belongs_in_zip(
+            result
+        )
+
+    def _add_for_team(self, results: list[Result]) -> None:
+        """Adds one common report in place of the members' own."""
+        team = team_report.members_of(self.book, results[0])
+        if len(team) < len(self.book.counted_attempt(results[0]).attempt.members):
+            # Another upload counts for one of the members.
+            self._leave_out(SEEN_BY_TEAMMATES, results)
+            return
+        book = team_report.book_of_team(self.book, team)
+        [(result, score)] = book.scored
+        self._add(book, result, score, pages=results)
+
+    def _leave_out(self, reason: str, results: list[Result]) -> None:
+        """Records that the instructor has to send these results' pages."""
+        self.left_out[reason] += [f"{result.name}.html" for result in results]
 
     def _belongs_in_zip(self, result: Result) -> bool:
         """Returns whether a report is for this roster's section. Another section's
@@ -130,30 +164,35 @@ class ReportZip:
         is_waiting = result.name in self.delivery.undelivered
         return is_waiting and is_enrolled and not is_moodle_group_work(book)
 
-    def _add(self, result: Result, score: Score) -> None:
-        """Adds a report's files, or records why the report is left out."""
-        lms_name, book = self.lms_name, self.book
-        page = f"{result.name}.html"
-        is_shared = result.upload in self.shared_uploads
-        if is_shared or would_reach_teammates(lms_name, book, result):
-            self.left_out["teammates would see them"].append(page)
+    def _add(
+        self, book: Book, result: Result, score: Score, pages: list[Result]
+    ) -> None:
+        """Adds a report's files, or records why the report is left out.
+
+        pages: the results whose files in pages/ the report stands for.
+        """
+        lms_name = self.lms_name
+        if result.upload in self.shared_uploads:
+            self._leave_out(SEEN_BY_TEAMMATES, pages)
         elif lms_name != "moodle" and result.label in book.people.regrouped:
-            self.left_out["their teams have changed"].append(page)
+            self._leave_out("their teams have changed", pages)
         elif files := report_files(lms_name, book, result, score):
             self.files |= files
-            self._add_if_new(result, score, files)
+            self._add_if_new(book, result, score, files)
+        elif lms_name == "moodle" and lacks_moodle_upload(book, result):
+            team = book.grades_by_submission[result.name]
+            self.in_comments += [grade.person.name for grade in team]
         else:
             reason = WHY_NO_PATH.get(
                 lms_name, "their uploads' names or formats do not fit"
             )
-            self.left_out[reason].append(page)
+            self._leave_out(reason, pages)
 
     def _add_if_new(
-        self, result: Result, score: Score, files: dict[str, bytes]
+        self, book: Book, result: Result, score: Score, files: dict[str, bytes]
     ) -> None:
         """Adds a report to new_files if it differs from the delivered one, or if its
         points have not reached the LMS."""
-        book = self.book
         uids = sorted(
             grade.person.uid for grade in book.grades_by_submission[result.name]
         )
@@ -187,6 +226,11 @@ def print_zip_warnings(reports: ReportZip, all_reports_path: str) -> None:
         print_remark(
             f"reports are left out, since {reason}; send them yourself from "
             f"{book.directory}/pages/: {terminal.listing(pages)}"
+        )
+    if reports.in_comments:
+        print_remark(
+            "Moodle takes no file for a team without an upload, so the failures are in "
+            f"the comments for: {terminal.listing(reports.in_comments)}"
         )
     if reports.lms_name == "moodle" and may_be_misread(book, reports.new_files):
         print_remark(

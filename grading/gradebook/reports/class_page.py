@@ -162,11 +162,24 @@ def decisions_of(book: Book, grade: Grade) -> list[str]:
     return lines
 
 
+def team_note(book: Book, grade: Grade, teammates: list[str]) -> list[str]:
+    """Returns a note such as "team Red, with Bob Birch"; [] for a student who works
+    alone. The team has the name that overrides.csv accepts."""
+    phrases = []
+    if team := book.people.by_uid.get(grade.person.uid, grade.person).team:
+        has_prefix = team.casefold().startswith("team")
+        phrases.append(team if has_prefix else f"team {team}")
+    if teammates:
+        phrases.append(f"with {'; '.join(teammates)}")
+    return [", ".join(phrases)] if phrases else []
+
+
 def notes_of(book: Book, grade: Grade, scored: ScoredResult | None) -> list[str]:
     """Returns the notes below a student's name, as plain text."""
     if scored is None:
         is_pending = book.may_have_work(grade.person, grade.doubt)
-        return [grade.doubt if is_pending else "handed in nothing"]
+        note = grade.doubt if is_pending else "handed in nothing"
+        return [*team_note(book, grade, teammates=[]), note]
     result, score = scored
     teammates = [
         book.people.display_name(book.grades[uid].person)
@@ -175,7 +188,7 @@ def notes_of(book: Book, grade: Grade, scored: ScoredResult | None) -> list[str]
     ]
     # The teammates are named here, so the score's own note on them is left out.
     notes = notes_without_copies(result, dataclasses.replace(score, partners=[]))
-    return [f"with {'; '.join(teammates)}", *notes] if teammates else notes
+    return team_note(book, grade, teammates) + notes
 
 
 def person_cell(book: Book, grade: Grade, scored: ScoredResult | None) -> str:

@@ -259,12 +259,21 @@ def check_card(name: str, failure: WrongAnswer | FreeFailure, is_open: bool) -> 
     return folding_card(name, summary, body, is_open)
 
 
-def other_failures_list(runs: list[Run]) -> str:
-    """Renders a line for each of a test's further failed runs; "" if there is none."""
-    items = []
+def describe_run(run: Run) -> str:
+    """Returns a failed run's seed and the beginning of its message."""
+    place = "In the simulation, seed" if run["attempt"] == "twin" else "Seed"
+    return f"{place} {run.get('seed', '?')}: {gist_of(run)}"
+
+
+def other_failures_list(runs: list[Run], shown: Run) -> str:
+    """Renders a line for each failure that differs from the one `shown` in full, and
+    from those above it; "" if there is none."""
+    items, listed = [], {describe_run(shown)}
     for run in runs:
-        place = "In the simulation, seed" if run["attempt"] == "twin" else "Seed"
-        item = escaped(f"{place} {run.get('seed', '?')}: {gist_of(run)}")
+        if describe_run(run) in listed:
+            continue
+        listed.add(describe_run(run))
+        item = escaped(describe_run(run))
         if run.get("again"):
             item += code_block(run["again"])
         items.append(f"<li>{item}</li>")
@@ -291,7 +300,7 @@ def failure_card(
     output = run["block"].strip("\n") or run["message"]
     output = compiler_errors.without_host_details(OVERLOADED.sub("", output))
     body += code_block(textwrap.dedent(output)) + failure_pages.show(run)
-    body += other_failures_list([other for other in failed if other is not run])
+    body += other_failures_list(failed, shown=run)
     summary = f'<span class="n">{verdict_tag(result, test)}</span>'
     summary += f"<strong>{escaped(test.name)}</strong>"
     summary += f'<span class="gist">{escaped(gist_of(run))}</span>'

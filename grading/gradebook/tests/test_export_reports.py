@@ -63,7 +63,7 @@ def test_a_report_that_teammates_would_get_is_left_out(place):
 
     override(place, "only bob,,-5,r")
     book = a_book(place, [anns(people=[["ann", "1"], ["bob", "2"]])])
-    assert zip_of(book).files == {}
+    assert list(zip_of(book).files) == ["ann_1_8_lab.zip"], "one for the whole team"
     assert not report_paths.would_reach_teammates("moodle", book, book.scored[0][0])
 
 

@@ -352,8 +352,45 @@ def test_a_members_own_report_does_not_go_to_the_group(term):
     moodle.grade()
     moodle.override("only Cy Cole,,10")
     assert moodle.exported()["cy"] == 10
-    assert "teammates would see them" in moodle.output
+    assert "teammates would see them" not in moodle.output
     assert "agreed" not in "".join(moodle.reports().values())
+    page = moodle.reports()["1"]
+    assert "Ann Ames · Bob Birch · Cy Cole" in page and "may differ" in page
+
+
+def test_a_team_with_different_manual_points_gets_its_test_results(term):
+    moodle = Assignment(term, "4.5/groups", "02-23")
+    term.write("course.toml", SETTINGS.format(due="02-23") + "manual = { style = 5 }")
+    moodle.grade()
+    rows = "Ann Ames,1,sloppy\nBob Birch,2,\nCy Cole,3,"
+    term.write("grades/lab1-a/manual.csv", f"student,style,comment\n{rows}")
+    moodle.exported()
+    text = re.sub(r"<style.*?</style>|<.*?>", "", moodle.reports()["1"], flags=re.S)
+    assert "20 of 20 points" in text
+    assert "sloppy" not in text and "style" not in text.lower()
+
+
+def test_a_team_gets_no_report_while_one_members_grade_is_withheld(term):
+    moodle = Assignment(term, "4.5/groups", "02-23")
+    moodle.grade()
+    moodle.override("only Cy Cole,,10,agreed,,\nonly Cy Cole,,11")
+    assert "cy" not in moodle.exported() and "1" not in moodle.reports()
+
+
+def test_a_file_that_came_by_email_is_reported_under_the_teams_upload(term):
+    moodle = Assignment(term, "4.5/groups", "02-23")
+    moodle.grade()
+    term.write("../mail/bob/app_wc.c", "one by#mail#")
+    moodle.run("1-a", f"{term.place}/mail/bob")
+    assert moodle.exported()["ann"] == 5
+    assert "by#mail#" in moodle.reports()["1"]
+
+
+def test_the_overview_names_the_teams(term):
+    moodle = Assignment(term, "4.5/groups", "02-23")
+    moodle.grade()
+    team = term.rows(moodle.roster("worksheet-1")[1])[0]["Group"]
+    assert f"{team}, with " in (term.top / "grades/lab1-a/index.html").read_text()
 
 
 def test_a_group_that_has_gained_a_member_gets_no_report(term):

@@ -11,14 +11,17 @@ import typing
 import pytest
 
 from grading.commands import report
-from grading.gradebook.exports import github, junit
-from grading.gradebook.reports import compiler_errors, markup, student_summary
+from grading.gradebook.exports import feedback, github, junit, report_paths, report_zip
+from grading.gradebook.reports import compiler_errors, markup, outcomes, student_summary
+from grading.gradebook.scoring.overrides import AppliedOverrides
 from grading.grader import recording
 from grading.grader.tests.builders import (
     ABOUT,
     LAB,
+    a_book,
     a_graded,
     a_result,
+    enrolled,
     not_built,
     printed,
     read,
@@ -375,3 +378,24 @@ def test_reports_state_the_isolation_that_runs_had(out):
         assert f"ran {LEVELS[level]}: {who}" in said
         assert f"ran {LEVELS[level]}: {who}" in index
     assert json.loads(read(out, "results.json"))["sandbox"] == LEVELS["run"]
+
+
+def test_a_report_lists_each_failure_once():
+    result = a_result("ann", "Ann")
+    first = result.runs[0]
+    result.runs += [first | {"attempt": "again", "seed": seed} for seed in (1, 2, 2, 2)]
+    card = outcomes.failure_card(result, result.tests[0], AppliedOverrides(), True)
+    assert re.findall(r"<li>Seed (\d)", card) == ["2"]
+
+
+def test_moodles_comment_explains_the_failures_of_a_team_without_an_upload(
+    place, capsys
+):
+    enrolled(place, "Identifier,Full name,Group\nParticipant 1,ann,Red\n")
+    book = a_book(place, [a_result("ann", "ann", path="mail/ann.tar.gz")])
+    result, score = book.scored[0]
+    assert report_paths.lacks_moodle_upload(book, result)
+    comment = feedback.worksheet_comment(book, result, score, replaces_report=True)
+    assert comment.endswith("kept: x: 3 of 7, 50% lost")
+    report_zip.write_report_zip("moodle", place, book)
+    assert "the failures are in the comments for: ann" in capsys.readouterr().err

@@ -139,9 +139,11 @@ def team(place):
     return with_personal_score(place, HEADER + "Ann,1,A,red,\nBob,2,A,red,\n")
 
 
-def test_a_member_does_not_get_the_report_of_teammates_with_other_points(team, capsys):
-    assert report_zip.write_report_zip("canvas", team.directory, team) == []
-    assert "pages/: ann.html; ann-bob.html" in capsys.readouterr().err
+def test_teammates_with_other_points_get_one_report(team, capsys):
+    [path] = report_zip.write_report_zip("canvas", team.directory, team)
+    with zipfile.ZipFile(path) as archive:
+        assert len(archive.namelist()) == 1
+    assert "left out" not in capsys.readouterr().err
 
 
 def test_a_members_report_does_not_replace_a_withheld_one(team):
