@@ -7,7 +7,7 @@ import datetime
 import random
 from collections import Counter, defaultdict
 
-from grading.gradebook.tests.stored_term import Interruption, edition
+from grading.gradebook.tests.stored_term import PARTS, Interruption, edition
 from grading.gradebook.tests.truth.desk import (
     COPIED,
     NEEDS_POINTS,
@@ -19,7 +19,12 @@ from grading.gradebook.tests.truth.desk import (
 )
 from grading.gradebook.tests.truth.systems import Column, Row, content, name_of
 from grading.gradebook.tests.truth.traces import Document
-from grading.gradebook.tests.truth.true_grade import ADJUSTMENTS, TOTALS, Truth
+from grading.gradebook.tests.truth.true_grade import (
+    ADJUSTMENTS,
+    TEST_OR_PART,
+    TOTALS,
+    Truth,
+)
 from grading.gradebook.tests.truth.world import (
     TESTS_MAX,
     Deadline,
@@ -35,6 +40,7 @@ from grading.gradebook.tests.truth.world import (
 # A decision's word in the new form of overrides.csv, and its sign in the old form.
 ACTIONS = {
     Kind.BONUS: ("add", "+"),
+    Kind.CLASS_BONUS: ("add", "+"),
     Kind.PENALTY: ("subtract", "-"),
     Kind.PERCENT_PENALTY: ("subtract", "-"),
     Kind.EXCUSE: ("excuse", "excused"),
@@ -79,6 +85,7 @@ class Instructor:
         self.has_teams: set[Deadline] = set()  # and one of those lists has the teams
         self.authors: dict[Deadline, set[tuple]] = defaultdict(set)  # who.csv
         self.counts: Counter[str] = Counter()
+        self.shuffles_rows = rng.random() < 0.7  # whenever a file is saved
 
     def truth(self) -> Truth:
         return Truth(self.world, self.desk.traces)
@@ -293,6 +300,10 @@ class Instructor:
     def save(self, deadline: Deadline, file: str, change: str) -> None:
         self.world.record(f"{deadline.name}/{file}: {change}")
         lines = self.lines[deadline, file]
+        if self.shuffles_rows and len(lines) > 1:
+            self.rng.shuffle(lines)
+            self.world.story.append(f"    shuffled: {[line.cells for line in lines]}")
+            self.counts[f"shuffled {file}"] += 1
         self.desk.write_table(deadline, file, [line.cells for line in lines])
         lines = self.lines[deadline, "overrides.csv"] + self.lines[deadline, "late.csv"]
         abouts = [line.about for line in lines]
@@ -330,12 +341,15 @@ class Instructor:
             truth = self.truth()
             attempt = truth.grades[deadline, decision.person].attempt
             return f"{truth.total_meant(decision, attempt):g}"
+        if decision.kind in TEST_OR_PART:
+            return f"{self.truth().points_meant(decision):g}"
         return f"{decision.value:g}"
 
     def override_cells(self, deadline: Deadline, decision: Decision, who: str):
         action, sign = ACTIONS.get(decision.kind, ("set", ""))
         number = self.number_cell(deadline, decision)
-        test = "one" if decision.kind is Kind.TEST else ""
+        tests = {Kind.TEST: "one", Kind.PART: f"part {PARTS[deadline.letter]}"}
+        test = tests.get(decision.kind, "")
         reason = decision.kind.name.lower()
         if decision.files:
             reason += f" for files {decision.files.number}"
@@ -343,9 +357,8 @@ class Instructor:
             return [who, test, sign + number, reason, "", ""]
         return [who, action, number, test, reason]
 
-    def enter(self, deadline: Deadline, decision: Decision, is_last: bool = False):
-        """Writes a decision. A total comes first unless `is_last`, because it
-        would otherwise cancel a penalty."""
+    def enter(self, deadline: Deadline, decision: Decision) -> None:
+        """Writes a decision."""
         if decision.kind is Kind.STYLE:
             student = self.student_cell(deadline, decision.person)
             cells = [student, self.number_cell(deadline, decision), ""]
@@ -353,8 +366,7 @@ class Instructor:
             return
         for who, meant in self.subjects(deadline, decision):
             line = Line(self.override_cells(deadline, meant, who), meant)
-            is_first = decision.kind in TOTALS and not is_last
-            self.add_line(deadline, "overrides.csv", line, is_first)
+            self.add_line(deadline, "overrides.csv", line)
 
     def subjects(
         self, deadline: Deadline, decision: Decision
@@ -407,6 +419,12 @@ class Instructor:
                     if line.about.is_about(person, team):
                         self.remove_line(deadline, file, line)
 
+    def withdraw_final_total(self, deadline: Deadline, person: Person) -> None:
+        """Removes a grade that was adopted from the course system before."""
+        for line in list(self.lines[deadline, "overrides.csv"]):
+            if line.about and line.about.is_final and line.about.person is person:
+                self.remove_line(deadline, "overrides.csv", line)
+
     # --- decisions ---
 
     def decide_points(self, deadline: Deadline, person: Person) -> None:
@@ -418,17 +436,17 @@ class Instructor:
             return
         if upload.files != self.truth().grades[deadline, person].files:
             return
-        kind = self.rng.choice([Kind.TEST, *TOTALS])
-        is_small = kind in (Kind.TEST, Kind.REGRADE)
-        value = self.rng.choice([4, 7] if is_small else [0, 20, 25, 35])
-        replaced = (Kind.TEST, Kind.REGRADE) if kind is Kind.TEST else TOTALS
+        kind = self.rng.choice([*TEST_OR_PART, *TOTALS])
+        is_small = kind in (*TEST_OR_PART, Kind.REGRADE)
+        value = self.rng.choice([4, 7] if is_small else [0, 0, 20, 25, 35])
+        replaced = (*TEST_OR_PART, Kind.REGRADE) if kind in TEST_OR_PART else TOTALS
         if kind is Kind.REGRADE:  # it is computed from the tests' own points
-            replaced += (Kind.TEST,)
+            replaced += TEST_OR_PART
         for member in deadline.team_of(person):
             self.withdraw(deadline, member, replaced)
         self.enter(deadline, Decision(kind, person, value, upload.files))
         self.maybe_report(deadline)
-        if kind is Kind.REGRADE and self.rng.random() < 0.4:
+        if is_small and self.rng.random() < 0.4:
             self.correct_tests()  # the student's complaint has revealed a bad test
 
     def adjust(self, deadline: Deadline, person: Person) -> None:
@@ -447,6 +465,13 @@ class Instructor:
             self.repeat_for_teammate(deadline, decision)
         elif kind is Kind.BONUS:
             self.save_in_spreadsheet(deadline)
+
+    def give_class_bonus(self, deadline: Deadline) -> None:
+        bonus = Decision(Kind.CLASS_BONUS, self.world.people[0], 2)
+        line = Line(self.override_cells(deadline, bonus, "*"), bonus)
+        self.add_line(deadline, "overrides.csv", line)
+        self.maybe_report(deadline)
+        self.counts["class bonus"] += 1
 
     def repeat_for_teammate(self, deadline: Deadline, decision: Decision) -> None:
         """Another assistant enters the same adjustment, for another member."""

@@ -64,6 +64,13 @@ class Check:
             self.reports(export)
         return agreed
 
+    def repeated_uploads(self, export: Export) -> int:
+        """Counts the exported grades whose files were uploaded again, and later."""
+        if export.column is None:
+            return 0
+        grades = [self.truth.grades[export.column, person] for person in export.rows]
+        return sum(grade.attempt.is_repeated for grade in grades if grade.attempt)
+
     def exported_points(self, export: Export, person: Person) -> float | None:
         if export.column is None:
             points = self.total_in_system(person)
@@ -182,7 +189,7 @@ class Check:
         total = re.match(r"([\d.]+) of ", text)
         own = [each for each in deadline.decisions if not each.is_for_team]
         if any(decision.person is person for decision in own):
-            return  # the teammates' report has their points
+            return  # the team's report lacks the rows for one member
         if total and not is_close(total[1], grade.points):
             raise Failure(f"{where} has {total[1]} points, but {person} has {grade}")
 

@@ -18,8 +18,9 @@ from grading.gradebook.tests.truth.desk import (
     Refusal,
 )
 from grading.gradebook.tests.truth.instructor import Instructor, Line
+from grading.gradebook.tests.truth.invariants import is_close
 from grading.gradebook.tests.truth.systems import Column, name_of
-from grading.gradebook.tests.truth.true_grade import TOTALS
+from grading.gradebook.tests.truth.true_grade import TEST_OR_PART, TOTALS
 from grading.gradebook.tests.truth.world import (
     ZONE,
     Decision,
@@ -41,6 +42,8 @@ REMEDIES = {
     "days late are unknown": "look_up_time",
     "has a time before the due date": "vouch_for_time",
     "may be outdated": "review_lines",
+    "may mean": "choose_meaning",
+    "contradict each other": "remove_contradiction",
     "sets the total to": "restore_sign",
     "each change the whole team": "remove_repetition",
     "an earlier roster showed a longer extension": "review_extension",
@@ -69,6 +72,7 @@ REMEDIES = {
     "the teams have changed": "check_authors",
     "may be ": "name_addresses",
 }
+BONUSES = (Kind.BONUS, Kind.CLASS_BONUS)
 Doubts = dict[Column, dict[Person, list[str]]]
 LINE = r"(\w+\.csv):(\d+)"
 
@@ -108,6 +112,7 @@ class Round:
         self.to_accept: list[Upload] = []  # drafts
         self.edits: dict[Team, Callable[[], None]] = {}
         self.commands: dict[str, Callable[[], None]] = {}
+        self.answers: dict[Person, tuple[str, Decision]] = {}  # rows to paste
 
     def plan(self, person: Person, doubt: str) -> None:
         getattr(self, REMEDIES[kind_of(doubt)])(person, doubt)
@@ -154,6 +159,15 @@ class Round:
         self.write_off({u for u in self.to_write_off if u.author in confirmed})
         traces = self.desk.traces
         traces.submitted |= {u for u in self.to_accept if u.author in confirmed}
+
+    def paste_answers(self) -> None:
+        """Adds all rows before the next command, as they were printed together."""
+        for row, answer in self.answers.values():
+            [cells] = csv.reader([row], delimiter=self.desk.delimiter)
+            self.instructor.add_line(
+                self.deadline, "overrides.csv", Line(cells, answer)
+            )
+            self.count("choose a meaning")
 
     def run_confirm(self, words: list[str]) -> bool:
         """Returns False if a command since the export has changed one of the doubts.
@@ -511,10 +525,17 @@ class Round:
         if decision.upload:
             self.review_attempt(person, line)
             return
-        if decision.kind is Kind.BONUS and line.cells != self.rewritten(line):
+        if decision.kind is Kind.ANSWER:
+            self.edit(
+                person,
+                "remove an answer",
+                lambda: self.instructor.remove_line(self.deadline, file, line),
+            )
+            return
+        if decision.kind in BONUSES and line.cells != self.rewritten(line):
             self.correct(person, file, line, self.rewritten(line))  # it lost its sign
             return
-        if decision.kind not in (*TOTALS, Kind.TEST, Kind.STYLE):
+        if decision.kind not in (*TOTALS, *TEST_OR_PART, Kind.STYLE):
             raise Failure(f"a line that outlasts uploads is in doubt: {line.cells}")
         shown = self.desk.shown_upload(self.deadline, person)
         true = self.instructor.truth().grades[self.deadline, person].files
@@ -524,7 +545,7 @@ class Round:
                 "remove a line",
                 lambda: self.instructor.remove_line(self.deadline, file, line),
             )
-        elif decision.kind in (Kind.TOTAL_LESS_PENALTY, Kind.REGRADE):
+        elif decision.kind in (Kind.TOTAL_LESS_PENALTY, Kind.REGRADE, *TEST_OR_PART):
             cells = self.rewritten(line)
             if cells != line.cells:
                 self.correct(person, file, line, cells)
@@ -541,7 +562,7 @@ class Round:
         [line] = self.override_lines(doubt)
         if line.about is None:
             self.remove_repetition(person, doubt)
-        elif line.about.kind is Kind.BONUS:
+        elif line.about.kind in BONUSES:
             self.correct(person, "overrides.csv", line, self.rewritten(line))
         else:
             self.to_confirm.append(person)
@@ -572,9 +593,72 @@ class Round:
             line.cells = cells
             self.instructor.save(self.deadline, file, f"corrects {','.join(cells)}")
 
-        is_regrade = getattr(line.about, "kind", None) is Kind.REGRADE
+        kind = getattr(line.about, "kind", None)
+        is_named = kind in (Kind.REGRADE, *TEST_OR_PART)
         self.edit(
-            person, "correct a regrade" if is_regrade else "correct a line", rewrite
+            person, f"correct a {kind.name.lower() if is_named else 'line'}", rewrite
+        )
+
+    # --- lines whose order would decide ---
+
+    def choose_meaning(self, person: Person, doubt: str) -> None:
+        """Pastes the row with the true total, after removing any line that is no longer
+        meant."""
+        lines = self.override_lines(doubt)
+        for line in lines:
+            if self.is_stale(person, line):
+                self.review_decision(person, "overrides.csv", line)
+                return
+        points = self.instructor.truth().grades[self.deadline, person].points
+        answer = Decision(Kind.ANSWER, person, points, is_for_team=False)
+        row = self.printed_answer(answer)
+        if row:
+            self.answers[person] = row, answer
+            return
+        for line in lines if self.export else ():
+            if line.about and line.about.kind is Kind.ANSWER:  # a newer row precedes it
+                self.review_decision(person, "overrides.csv", line)
+
+    def is_stale(self, person: Person, line: Line) -> bool:
+        if line.about is None or line.about.kind not in (*TOTALS, *TEST_OR_PART):
+            return False
+        return (
+            line.about.files
+            != self.instructor.truth().grades[self.deadline, person].files
+        )
+
+    def printed_answer(self, answer: Decision) -> str:
+        """Returns "" if the doubt is only named by another column's export."""
+        rows = [
+            row
+            for instruction, row in (self.export.to_paste if self.export else ())
+            if "to choose one total" in instruction and self.is_row_for(answer, row)
+        ]
+        for row in rows:
+            [[_who, _action_or_test, points, *_]] = csv.reader(
+                [row], delimiter=self.desk.delimiter
+            )
+            if is_close(points.replace(",", "."), answer.value):
+                return row
+        return ""
+
+    def remove_contradiction(self, person: Person, doubt: str) -> None:
+        """Keeps a waiver or a time, since a number of days may have become wrong."""
+        lines = self.instructor.lines[self.deadline, "late.csv"]
+        named = [lines[int(number) - 2] for _file, number in re.findall(LINE, doubt)]
+
+        def merit(line: Line) -> tuple[bool, bool, bool]:
+            rule, value, _ = line.cells
+            if isinstance(line.about, Decision):
+                return True, True, True
+            days = self.instructor.truth().days_late(self.deadline, line.about)
+            return False, rule == "days" and value == str(days), rule == "uploaded"
+
+        remove = self.instructor.remove_line
+        self.edit(
+            person,
+            "remove a contradiction",
+            lambda: remove(self.deadline, "late.csv", min(named, key=merit)),
         )
 
     # --- points ---
@@ -588,12 +672,14 @@ class Round:
 
         def write() -> None:
             kinds = TOTALS if decision.kind in TOTALS else (decision.kind,)
-            if not is_last:
+            if is_last:
+                self.instructor.withdraw_final_total(self.deadline, decision.person)
+            else:
                 self.instructor.withdraw(self.deadline, decision.person, kinds)
             if row:
                 self.instructor.paste(self.deadline, row, decision)
             else:
-                self.instructor.enter(self.deadline, decision, is_last)
+                self.instructor.enter(self.deadline, decision)
 
         self.edit(decision.person, remedy, write)
 
@@ -660,6 +746,7 @@ class Round:
         """Sets one student's total to what the course system has."""
         upload = self.desk.shown_upload(self.deadline, person)
         total = Decision(Kind.TOTAL, person, points, upload and upload.files)
+        total.is_final = True
         total.is_for_team = len(self.deadline.team_of(person)) == 1
         self.replace(remedy, total, True, purpose)
 
@@ -703,6 +790,8 @@ def follow(instructor: Instructor, exports: list[Export]) -> None:
         for person, texts in doubts.get(column, {}).items():
             for doubt in texts:
                 rounds[-1].plan(person, doubt)
+    for each in rounds:
+        each.paste_answers()
     for each in reversed(rounds):  # a deadline can change the later ones
         each.confirm()
     for each in rounds:

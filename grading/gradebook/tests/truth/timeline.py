@@ -109,6 +109,9 @@ class Term:
         for _ in range(self.rng.choice([0, 1, 1, 2, 2, 3])):
             day = self.rng.choice(UPLOAD_DAYS)
             self.at(deadline, day, UPLOAD_CLOCKS, self.upload, deadline, person)
+        if self.rng.random() < 0.3:
+            day = self.rng.choice([1, 2, 3])
+            self.at(deadline, day, UPLOAD_CLOCKS, self.upload_again, deadline, person)
         instructor = self.instructor
         for chance, days, action in [
             (0.25, range(-2, 7), instructor.extend),
@@ -132,6 +135,9 @@ class Term:
         self.maybe(0.15, deadline, range(-1, 6), self.instructor.postpone, deadline)
         self.maybe(0.08, deadline, range(0, 9), self.instructor.change_late_rules)
         self.maybe(0.08, deadline, range(0, 9), self.instructor.correct_tests)
+        self.maybe(
+            0.25, deadline, range(0, 9), self.instructor.give_class_bonus, deadline
+        )
         self.maybe(0.1, deadline, range(2, 9), self.instructor.make_a_mistake, deadline)
         self.maybe(0.5, deadline, range(-3, 7), self.instructor.mix_up, deadline)
         self.maybe(0.4, deadline, range(0, 9), self.export_and_resolve, deadline)
@@ -159,8 +165,24 @@ class Term:
             files = self.rng.choice(earlier).files
         else:
             files = random_files(self.rng, number)
-        self.world.record(f"{deadline.name}: upload {number} by {person}: {files}")
-        self.system.receive(deadline, Upload(number, person, self.world.now, files))
+        self.hand_in(deadline, Upload(number, person, self.world.now, files))
+
+    def upload_again(self, deadline: Deadline, person: Person) -> None:
+        """Uploads the team's last files again, usually after they were graded."""
+        earlier = deadline.uploads_of(deadline.team_of(person))
+        if not earlier or not person.is_enrolled:
+            return
+        if self.rng.random() < 0.7:
+            self.instructor.grade_new_download(deadline)
+        number = next(self.world.numbers)
+        self.hand_in(
+            deadline, Upload(number, person, self.world.now, earlier[-1].files)
+        )
+
+    def hand_in(self, deadline: Deadline, upload: Upload) -> None:
+        event = f"upload {upload.number} by {upload.author}: {upload.files}"
+        self.world.record(f"{deadline.name}: {event}")
+        self.system.receive(deadline, upload)
         self.world.wait(2)  # some systems show no seconds
 
     def grade(self, deadline: Deadline) -> None:
@@ -184,6 +206,7 @@ class Term:
             if self.instructor.take_to_system(export, points):
                 check.imported(export, points, before)
             self.instructor.counts["exported grade"] += len(export.rows)
+            self.instructor.counts["repeated upload"] += check.repeated_uploads(export)
             self.instructor.counts["report"] += len(export.reports)
         self.record_doubts(exports)
         return exports

@@ -129,6 +129,9 @@ class Traces:
         is_traced = upload in self.uploads or upload in self.history
         return is_traced and upload not in self.written_off
 
+    def has_files(self, upload: Upload) -> bool:
+        return upload in self.downloaded
+
     def is_only_in_history(self, upload: Upload) -> bool:
         return upload not in self.uploads
 

@@ -19,6 +19,7 @@ from grading.gradebook.tests.truth.world import (
 
 TOTALS = (Kind.TOTAL, Kind.TOTAL_LESS_PENALTY, Kind.REGRADE)
 ADJUSTMENTS = (Kind.PENALTY, Kind.PERCENT_PENALTY, Kind.BONUS)
+TEST_OR_PART = (Kind.TEST, Kind.PART)
 
 
 @dataclasses.dataclass
@@ -29,6 +30,7 @@ class Attempt:
     share: float  # of its points that it keeps; 0: too late
     tests: dict[str, float]  # the points of those that it passes
     is_draft: bool
+    is_repeated: bool = False  # it counts in place of a later upload of its files
 
     @property
     def can_earn_points(self) -> bool:
@@ -120,9 +122,25 @@ class Truth:
     def inherited_days(self, deadline: Deadline, copy: Upload, free_days: int) -> int:
         """Rule 2."""
         active = [one for one in copy.follows if one not in self.traces.inactive]
-        days = [self.days_late(deadline, one) for one in active or copy.follows]
-        timely = [each for each in days if self.share(each, free_days)]
-        return timely[-1] if timely else days[-1]
+        uploads = [
+            self.attempt(deadline, one, free_days) for one in active or copy.follows
+        ]
+        timely = [attempt for attempt in uploads if attempt.share]
+        return self.original(timely or uploads).days_late
+
+    def original(self, attempts: list[Attempt]) -> Attempt:
+        """Rule 1: the last attempt, or a less late one whose files it only repeats.
+        The grader cannot compare files that no download has."""
+        *earlier, last = attempts
+        if not last.can_earn_points or not self.world.late.charge:
+            return last
+        for attempt in reversed(earlier):
+            if attempt.can_earn_points and self.traces.has_files(attempt.upload):
+                if attempt.upload.files != last.upload.files:
+                    break
+                if attempt.days_late < last.days_late:
+                    last = dataclasses.replace(attempt, is_repeated=True)
+        return last
 
     def attempt(self, deadline: Deadline, upload: Upload, free_days: int) -> Attempt:
         if upload.follows:
@@ -164,7 +182,7 @@ class Truth:
             able = [one for one in able if one.upload not in self.traces.inactive]
         for candidates in able, timely, attempts:
             if candidates and self.world.late.attempt == "latest":
-                return candidates[-1]
+                return self.original(candidates)
             if candidates:
                 return max(reversed(candidates), key=Attempt.merit)
         return None
@@ -198,41 +216,59 @@ class Truth:
     def decided(
         self, deadline: Deadline, attempt: Attempt | None, decisions: list[Decision]
     ) -> float | None:
-        """Rule 7. A total applies only to the files that it is meant for."""
+        """Rule 7, as the instructor means it, wherever the rows stand: first a total,
+        then a student's adjustment, and last a bonus for the class, which skips a total
+        that is set to 0. A total applies only to the files that it is meant for."""
         files = attempt.upload.files if attempt else None
-        points = earned(deadline, attempt, decisions)
-        for decision in decisions:
-            if decision.kind in TOTALS and decision.files == files:
-                points = self.total_meant(decision, attempt)
-            elif decision.kind in ADJUSTMENTS and points is not None:
-                points = min(deadline.maximum, max(0, adjusted(points, decision)))
+        points = self.earned(deadline, attempt, decisions)
+        is_set_to_zero = attempt is not None and not attempt.share
+        totals = [one for one in decisions if one.kind in TOTALS and one.files == files]
+        if totals:
+            total = max(totals, key=lambda one: (one.is_final, not one.is_for_team))
+            points = self.total_meant(total, attempt)
+            if total.is_final:
+                return points
+            is_set_to_zero = points == 0
+        changes = [one for one in decisions if one.kind in ADJUSTMENTS]
+        if not is_set_to_zero:
+            changes += [one for one in decisions if one.kind is Kind.CLASS_BONUS]
+        for decision in changes if points is not None else ():
+            points = min(deadline.maximum, max(0, adjusted(points, decision)))
         return points
 
+    def points_meant(self, decision: Decision) -> float:
+        """Returns the points for a test or part: some more than it earns by itself."""
+        worth = self.world.test_points
+        tests = ["one"] if decision.kind is Kind.TEST else list(worth)
+        passed = sum(worth[test] for test in tests if test in decision.files.passes)
+        return min(passed + decision.value, sum(worth[test] for test in tests))
 
-def earned(
-    deadline: Deadline, attempt: Attempt | None, decisions: list[Decision]
-) -> float | None:
-    """Returns test and manual points after the late penalty."""
-    if attempt is None:
-        return None
-    files = attempt.upload.files
-    if attempt.is_draft:
-        return 0
-    if files.passes is None:
-        return files.salvage if attempt.share else 0
-    points = dict(attempt.tests)
-    for decision in decisions:
-        if decision.kind is Kind.TEST and decision.files == files:
-            points["one"] = decision.value
-    if deadline.has_style:
-        points["style"] = files.style
-    return attempt.share * sum(points.values())
+    def earned(
+        self, deadline: Deadline, attempt: Attempt | None, decisions: list[Decision]
+    ) -> float | None:
+        """Returns test and manual points after the late penalty."""
+        if attempt is None:
+            return None
+        files = attempt.upload.files
+        if attempt.is_draft:
+            return 0
+        if files.passes is None:
+            return files.salvage if attempt.share else 0
+        points = dict(attempt.tests)
+        for decision in decisions:
+            if decision.kind is Kind.TEST and decision.files == files:
+                points["one"] = self.points_meant(decision)
+            elif decision.kind is Kind.PART and decision.files == files:
+                points = {"part": self.points_meant(decision)}
+        if deadline.has_style:
+            points["style"] = files.style
+        return attempt.share * sum(points.values())
 
 
 def adjusted(points: float, decision: Decision) -> float:
     if decision.kind is Kind.PERCENT_PENALTY:
         return points * (100 - decision.value) / 100
-    if decision.kind is Kind.BONUS:
+    if decision.kind in (Kind.BONUS, Kind.CLASS_BONUS):
         return points + decision.value
     return points - decision.value
 

@@ -106,11 +106,14 @@ class Kind(enum.Enum):
     TOTAL = "a total"
     TOTAL_LESS_PENALTY = "a total from which the days late are deducted"
     REGRADE = "a total that is some points above those of the tests"
-    TEST = "points for the test `one`"
+    TEST = "some points above those that the test `one` earns"
+    PART = "some points above those that the deadline's part earns"
+    ANSWER = "the total that rows with several meanings are meant to give"
     STYLE = "manual points"
     PENALTY = "a penalty in points"
     PERCENT_PENALTY = "a penalty in percent"
     BONUS = "a bonus in points"
+    CLASS_BONUS = "a bonus for everyone with work"
     EXCUSE = "an excuse"
     PICK = "the attempt that counts"
     WAIVER = "0 days late for one attempt"
@@ -125,9 +128,12 @@ class Decision:
     value: float = 0
     files: Files | None = None  # the work that points are for; None: no work
     is_for_team: bool = True
+    is_final: bool = False  # of a total: no adjustment changes it
     upload: Upload | None = None  # of a pick or a waiver
 
     def is_about(self, person: Person, team: Team) -> bool:
+        if self.kind is Kind.CLASS_BONUS:
+            return True
         return self.person in team if self.is_for_team else self.person is person
 
 
