@@ -85,7 +85,10 @@ def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
     # Entries such as +2 are recorded, to notice if a spreadsheet drops their sign.
     bonuses = old_form_doubts.bonuses_to_remember(grade, lateness.deadline)
     if grade.counted is None:
-        return Facts(due=due, bonuses=bonuses)
+        # The instructor may see results that are not matched with this student yet.
+        may_have_work = grade.person.uid in lateness.deadline.authorship_doubts
+        results = points_beneath.UNRECORDED if may_have_work else ""
+        return Facts(due=due, results=results, bonuses=bonuses)
     attempts = [rated.attempt for rated in grade.attempts]
     results = ""
     if points_beneath.is_tested(grade):
@@ -112,7 +115,7 @@ def basis_of(decision: Decision, grade: Grade, deadline: DeadlineInputs) -> Fact
 
         the journal has   for example                      taken from today
         no basis          the entry predates any report    everything
-        no attempts       `days,0,ann` before Ann uploads  all but the due date
+        no attempts       `days,0,ann` before Ann uploads  all but due date and results
         no test points    version 8.0 stored the basis     those, if for the same files
     """
     basis, today = decision.basis, grade.facts
@@ -124,7 +127,8 @@ def basis_of(decision: Decision, grade: Grade, deadline: DeadlineInputs) -> Fact
         # The entry is older than all attempts. If there are several, it may mean any.
         names_attempt = decision.kind == "attempt" or decision.names_an_attempt
         is_unclear = has_differing_attempts(grade) and not names_attempt
-        basis = today._replace(due=basis.due, is_unclear=is_unclear)
+        results = basis.results or today.results
+        basis = today._replace(due=basis.due, results=results, is_unclear=is_unclear)
     if decision.sets_test_or_part:
         basis = points_beneath.with_points_beneath(basis, decision, grade, deadline)
     if not basis.test_points and basis.files == today.files:

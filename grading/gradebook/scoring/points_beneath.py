@@ -22,7 +22,7 @@ from grading.gradebook.scoring.grades import DeadlineInputs, Decision, Facts, Gr
 from grading.results.results import Result
 
 UNKNOWN = "unknown"  # the points of a test that is not judged
-UNRECORDED = "unrecorded"  # the results changed before the grader first saw the row
+UNRECORDED = "unrecorded"  # the results that a row was written for are lost
 
 
 def is_tested(grade: Grade) -> bool:
@@ -125,5 +125,5 @@ def describe_change(row: Decision, grade: Grade, deadline: DeadlineInputs) -> st
     if not before or now in ("", UNKNOWN, before):
         return ""
     if before == UNRECORDED:
-        return "the test results have changed"
+        return "it may have been written for other test results"
     return f"the points beneath it were {before} and are {now}"

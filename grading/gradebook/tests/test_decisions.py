@@ -168,6 +168,16 @@ def test_points_for_a_test_or_part_are_in_doubt_if_it_earns_other_points(
     assert course.points()[2] == "8"
 
 
+def test_points_for_a_test_are_in_doubt_if_they_predate_the_works_author(course):
+    course.grade(roster=TEAMS.replace("Cy Cole,903", "Cyrus Kohl,913"))
+    course.override(NEW, "cy,set,8,one,a leak")
+    course.term.draft = edition(15, 25)
+    course.run("term", "correct", "1")
+    course.run("export", "1-a", "junit")
+    course.paste(STUDENT="cy")
+    assert course.points()[2] == "?"
+
+
 def test_partial_credit_is_in_doubt_once_the_test_passes(course):
     course.grade()
     course.override(NEW, "bob,set,5,one,nearly right")

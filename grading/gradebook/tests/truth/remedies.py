@@ -143,6 +143,7 @@ class Round:
             person
             for person in self.to_confirm
             if self.deadline.team_of(person) not in self.edits
+            if person not in self.answers
         ]
         if not people and not self.newcomers:
             return
