@@ -22,6 +22,7 @@ from grading.gradebook.tests.truth.invariants import is_close
 from grading.gradebook.tests.truth.systems import Column, name_of
 from grading.gradebook.tests.truth.true_grade import TEST_OR_PART, TOTALS
 from grading.gradebook.tests.truth.world import (
+    DOMAIN,
     ZONE,
     Decision,
     Files,
@@ -204,6 +205,8 @@ class Round:
     # --- what the export has printed for pasting ---
 
     def is_called(self, person: Person, name: str) -> bool:
+        if name == f"{person.login}@{DOMAIN}":
+            return True  # a deadline's last list may have the first address
         return self.desk.people_called(name, name) == [person]
 
     def printed_command(self, person: Person) -> list[str]:

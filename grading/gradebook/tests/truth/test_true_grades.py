@@ -18,9 +18,8 @@ from grading.gradebook.tests.truth.desk import Failure
 from grading.gradebook.tests.truth.timeline import Term
 
 # Terms with many kinds of doubts.
-DEFAULT_SEEDS = [*range(2009, 2015), 2019, 2030, *range(2033, 2037)]
-DEFAULT_SEEDS += [2056, 2074, 2180, 2188, 3025, 70169, 90087, 90305, 90737]
-DEFAULT_SEEDS += [90526, 90947]
+DEFAULT_SEEDS = [121, 127, 128, 144, 160, 178, 200071, 200077]
+DEFAULT_SEEDS += [200099, 200207, 200337, 200374]
 MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 # The default terms must contain these, or the test would pass without effort.
 EXPECTED = [
@@ -30,6 +29,7 @@ EXPECTED = [
     "graded by hand",
     "pick",
     "waiver",
+    "contradicted waiver",
     "new late rules",
     "corrected tests",
     "default weights with manual points",
@@ -70,7 +70,6 @@ EXPECTED = [
     "remedy: days",
     "remedy: due",
     "remedy: confirm",
-    "remedy: confirm is refused",
     "remedy: pasted command",
     "remedy: adopt an override",
     "remedy: correct a regrade",

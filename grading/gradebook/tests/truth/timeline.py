@@ -9,7 +9,7 @@ from collections.abc import Callable
 from grading.gradebook.tests.stored_term import StoredTerm
 from grading.gradebook.tests.truth import remedies
 from grading.gradebook.tests.truth.desk import Desk, Export, Failure
-from grading.gradebook.tests.truth.instructor import Instructor
+from grading.gradebook.tests.truth.instructor import Instructor, Line
 from grading.gradebook.tests.truth.invariants import Check
 from grading.gradebook.tests.truth.lms.canvas import Canvas, Gradescope
 from grading.gradebook.tests.truth.lms.moodle import Moodle
@@ -21,6 +21,7 @@ from grading.gradebook.tests.truth.systems import (
 )
 from grading.gradebook.tests.truth.world import (
     Deadline,
+    Kind,
     Person,
     Upload,
     moment,
@@ -117,7 +118,7 @@ class Term:
             (0.25, range(-2, 7), instructor.extend),
             (0.25, range(0, 5), instructor.decide_points),
             (0.2, range(-1, 6), instructor.adjust),
-            (0.15, range(2, 8), instructor.decide_attempt),
+            (0.15, range(2, 8), self.decide_attempt),
             (0.1, range(2, 8), instructor.grade_by_hand),
             (0.04, range(-1, 8), instructor.excuse),
             (0.12, range(1, 9), instructor.type_grade),
@@ -184,6 +185,20 @@ class Term:
         self.world.record(f"{deadline.name}: {event}")
         self.system.receive(deadline, upload)
         self.world.wait(2)  # some systems show no seconds
+
+    def decide_attempt(self, deadline: Deadline, person: Person) -> None:
+        """For a while, an assistant's line may contradict a waiver."""
+        instructor = self.instructor
+        instructor.decide_attempt(deadline, person)
+        for line in list(instructor.lines[deadline, "late.csv"]):
+            if getattr(line.about, "kind", None) is Kind.WAIVER:
+                _rule, _days, label = line.cells
+                mistake = Line(["days", "2", label], None)
+                instructor.add_line(deadline, "late.csv", mistake)
+                self.desk.run("term", "table")
+                Check(self.desk).table()
+                instructor.remove_line(deadline, "late.csv", mistake)
+                instructor.counts["contradicted waiver"] += 1
 
     def grade(self, deadline: Deadline) -> None:
         self.instructor.grade_new_download(deadline)
