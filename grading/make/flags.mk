@@ -3,6 +3,9 @@
 # BUILD=directory builds elsewhere. WERROR=-Werror makes warnings errors, as they are
 # in .ci/run (COURSE_CI).
 VARIANT ?= debug
+ifeq ($(MAKECMDGOALS),points) # it builds what the grader builds
+override VARIANT := debug
+endif
 BUILD   ?= build
 STAFF   := $(wildcard grading/make/staff.mk)
 WERROR  ?= $(and $(STAFF),$(COURSE_CI),-Werror)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/err.h"
 #include "common/runtime/postmortem.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/judge.h"
@@ -229,13 +230,14 @@ void checks_set_race_options(const struct run *run, struct job *job)
         job_set(job, xstrdup("SIM_RACES=0"));
 }
 
-// DIR/tests/LAB/NAME has its checked form at run->checked/tests/LAB/NAME.
+// DIR/tests/LAB/NAME has its checked form at run->checked/tests/LAB/NAME. For
+// any other path, only the name is kept.
 static char *checked_program(const struct run *run, const char *program)
 {
-    const char *tests = strstr(program, "/tests/");
-    for (const char *at = tests; at != NULL; at = strstr(at + 1, "/tests/"))
-        tests = at;
-    return xasprintf("%s%s", run->checked, tests != NULL ? tests : "");
+    const char *rest = basename(program);
+    for (const char *at = program; (at = strstr(at, "/tests/")) != NULL;)
+        rest = ++at;
+    return xasprintf("%s/%s", run->checked, rest);
 }
 
 static struct job *memory_job(struct run *run, struct test *test)
@@ -315,6 +317,8 @@ static struct test *take_memory_run(struct run *run, const struct job *job,
         return add_finding(run, job, test->memory_finding,
                            recurs ? job->output : test->memory_output);
     }
+    if (job->start_err == ERR_NOT_FOUND) // the program has no checked form
+        return NULL;
     if (finding != FINDING_PASSED && !is_evidence(finding)) {
         run->sanitizer_fails |=
             finding != FINDING_UNWRITTEN && test->failed == 0;

@@ -1,9 +1,5 @@
 // order_test.c - which tests run first, and what a terminal learns when.
-//
-// Links to this program stand for a lab's test programs. Their tests note that
-// they have started, and do what the environment says: FAILS, HANGS, CRASHES,
-// TO_DO and HELD each have titles between commas. A held test waits for the
-// file "go".
+// The lab is that of fake_lab.h.
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,151 +14,14 @@
 #include "grading/harness/check/trial.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/runner/tests/call.h"
+#include "grading/harness/runner/tests/fake_lab.h"
 #include "grading/harness/runner/tests/terminal.h"
-
-// The least basic first, so that this order explains nothing.
-#define PROGRAMS "./program_test ./cluster_test ./cluster_test-sim ./core_test"
-
-// --- The lab -----------------------------------------------------------------
-
-static const char *own_suite;
-
-static bool is_named(const char *variable, const char *title)
-{
-    char *all = xasprintf(",%s,", setting(variable) ? setting(variable) : "");
-    char *one = xasprintf(",%s,", title);
-    bool is = strstr(all, one) != NULL;
-    free(one);
-    free(all);
-    return is;
-}
-
-static void append(const char *path, const char *line)
-{
-    FILE *file = fopen(path, "ae");
-    ck_assert_ptr_nonnull(file);
-    fprintf(file, "%s\n", line);
-    fclose(file);
-}
-
-static void act(void *name)
-{
-    char title[64];
-    snprintf(title, sizeof title, "%s: %s", own_suite, (char *)name);
-    ck_assert_int_eq(chdir(setting("ORDER_FOLDER")), 0);
-    append("started", title);
-    while (is_named("HELD", title) && access("go", F_OK) != 0)
-        clock_sleep_ms(5);
-    if (is_named("TO_DO", title))
-        unit_unsolved("a core_step");
-    if (is_named("HANGS", title))
-        trial_declare(FINDING_WAITED);
-    if (is_named("CRASHES", title))
-        abort();
-    if (is_named("FAILS", title) || is_named("HANGS", title))
-        ck_abort_msg("the mistake in %s", title);
-}
-
-// A hunt's seed 1 fails at once. All others, and shrinking, take forever.
-static int run_seeds(const char *unit)
-{
-    unsigned seed = 0;
-    if (sscanf(unit, "%*u %u", &seed) != 1 || setting("SIM_KEPT") != NULL ||
-        seed != 1)
-        for (;;)
-            pause();
-    FILE *out = fopen(setting("SIM_OUT"), "we");
-    fputs("{\"verdict\": \"fail\", \"message\": \"a stale value\"}\n", out);
-    return fclose(out);
-}
-
-#define ENTRY(part_, name_, ...)                                               \
-    {                                                                          \
-        .part = part_, .name = name_, .run = act, .arg = (char[]){name_},      \
-        __VA_ARGS__                                                            \
-    }
-
-static int lab_main(int argc, char **argv)
-{
-    if (setting("SIM_RUN") != NULL)
-        return run_seeds(setting("SIM_RUN"));
-    bool is_simulated = setting_is_simulated(argv[0]);
-    int points = is_simulated ? 0 : 5;
-    const struct graded_test core[] = {ENTRY("b", "two", .points = 1),
-                                       ENTRY("a", "one", .points = 1)};
-    const struct graded_test program[] = {ENTRY("a", "typed", .points = 0)};
-    const struct graded_test cluster[] = {
-        ENTRY("b", "later", .points = points,
-              .is_long = setting("LATER_IS_LONG") != NULL),
-        ENTRY("a", "crowd", .points = points, .load = true),
-        ENTRY("a", "script", .points = points),
-    };
-    if (strstr(argv[0], "/core_test") != NULL)
-        return graded_main(argc, argv, own_suite = "core", core, 2);
-    if (strstr(argv[0], "/program_test") != NULL)
-        return graded_main(argc, argv, own_suite = "program", program, 1);
-    own_suite = is_simulated ? "nodes sim" : "nodes";
-    return graded_main(argc, argv, "nodes", cluster, 3);
-}
-
-// --- Running it --------------------------------------------------------------
-
-// Returns a shell command that runs `words` among the lab's programs; owned.
-// "$RUN" and "$SIM" are the runners.
-static char *in_lab(const char *words)
-{
-    char *own = process_own_path();
-    int out = (int)(strstr(own, "/tests/grading-harness-runner/") - own);
-    char *command = xasprintf(
-        "cd \"$TMPDIR\" && rm -f started && for p in " PROGRAMS "; do "
-        "ln -sf \"%s\" $p; done; RUN=\"%.*s/bin/run-tests\"; "
-        "SIM=\"%.*s/bin/sim\"; "
-        "unset T PART KEEP V UNIT_FAILED UNIT_COMMAND; "
-        "export ORDER_FOLDER=\"$PWD\" LAB_MACHINE_FACTOR=1 SEED=1; exec env %s",
-        own, out, own, out, own, words);
-    free(own);
-    return command;
-}
-
-// Returns the exit status. The file "output" gets what is printed.
-static int run_piped(const char *words)
-{
-    char *piped = xasprintf("%s >output 2>&1", words);
-    char *command = in_lab(piped);
-    int status = system(command);
-    free(command);
-    free(piped);
-    ck_assert(WIFEXITED(status));
-    return WEXITSTATUS(status);
-}
-
-static void start_on_terminal(struct terminal *t, const char *words)
-{
-    char *command = in_lab(words);
-    terminal_start(t, (const char *const[]){"/bin/sh", "-c", command, NULL});
-    free(command);
-}
-
-static void release_held(void)
-{
-    char *path = in_tmp("go");
-    append(path, "");
-    free(path);
-}
 
 static void expect_started(const char *titles)
 {
     char text[OUTPUT_MAX];
     await_text("started", "\n", text);
     ck_assert_str_eq(text, titles);
-}
-
-static int count_of(const char *text, const char *what)
-{
-    int count = 0;
-    for (; (text = strstr(text, what)) != NULL; text++)
-        count++;
-    return count;
 }
 
 // --- The order ---------------------------------------------------------------

@@ -341,12 +341,12 @@ END_TEST
 START_TEST(each_wrapper_is_listed)
 {
     static char text[TEXT_MAX];
-    char *own = process_own_path();
+    char *own = variant_folder();
     char *command =
-        xasprintf("export LC_ALL=C; nm -DP --defined-only \"%s\" | "
+        xasprintf("export LC_ALL=C; nm -P --defined-only \"%s\"/%s/*.o | "
                   "sed -n 's/^__wrap_\\([^ ]*\\).*/--wrap=\\1/p' | sort | "
                   "diff - grading/harness/seeds/wrapped 2>&1",
-                  own);
+                  own, "common/runtime/sim/libc");
     ck_assert_msg(shell(text, command) == 0, "%s", text);
     free(command);
     free(own);

@@ -10,6 +10,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/process.h"
 #include "common/runtime/sim/snapshot.h"
+#include "grading/harness/seeds/races.h"
 
 struct one_run last_run;
 
@@ -38,6 +39,11 @@ void simulate(void (*body)(void *function), char *function, uint64_t seed)
     s.test = &test;
     s.nodes = nodes;
     seeds_run(&s, seed, &t, NULL, NULL);
+    struct race_report races = races_report(&s, seed, false);
+    last_run.noted = races.finding;
+    snprintf(last_run.report, sizeof last_run.report, "%s",
+             races.text != NULL ? races.text : "");
+    race_report_release(&races);
     setenv("TMPDIR", last_run.folder, 1);
     read_text(nodes, last_run.output);
     snprintf(last_run.failure, sizeof last_run.failure, "%s",

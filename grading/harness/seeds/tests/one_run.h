@@ -15,8 +15,10 @@ struct one_run {
     char output[TEXT_MAX];  // of all nodes
     char failure[TEXT_MAX]; // "" if the run has passed
     enum finding finding;
-    uint64_t calls; // of the runtime
-    uint64_t hash;  // equal for equal runs
+    enum finding noted;    // by the race check
+    char report[TEXT_MAX]; // of that finding
+    uint64_t calls;        // of the runtime
+    uint64_t hash;         // equal for equal runs
 };
 extern struct one_run last_run;
 

@@ -1,0 +1,127 @@
+// race_test.c - the race check finds races and deadlocks, and only those. The
+// nodes are in nodes/racing.c.
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/runtime/alloc.h"
+#include "grading/harness/check/unit.h"
+#include "grading/harness/seeds/tests/one_run.h"
+
+static void use_racing_nodes(void)
+{
+    last_run.folder = xstrdup(getenv("TMPDIR"));
+    char *variant = variant_folder();
+    char *built = xasprintf("%s/racing", variant);
+    char *link = xasprintf("%s/sim", last_run.folder);
+    ck_assert_int_eq(symlink(built, link), 0);
+    free(link);
+    free(built);
+    free(variant);
+}
+
+// The run itself passes, whatever the check finds.
+static void expect(char *function, enum finding finding)
+{
+    if (last_run.folder == NULL)
+        use_racing_nodes();
+    passes(one_life, function);
+    ck_assert_msg(last_run.noted == finding, "%s: expected '%s'; got\n%s",
+                  function, finding_text(finding), last_run.report);
+}
+
+START_TEST(a_race_names_both_accesses)
+{
+    expect("unlocked_read", FINDING_DATA_RACE);
+    assert_said(last_run.report, "the thread 'first' writes, holding the lock");
+    assert_said(last_run.report, "(write_locked)");
+    assert_said(last_run.report, "the thread 'second' reads, holding no lock");
+    assert_said(last_run.report, "(read_unlocked)");
+    expect("different_locks", FINDING_DATA_RACE);
+    expect("two_readers", FINDING_DATA_RACE);
+}
+END_TEST
+
+START_TEST(given_functions_access_memory)
+{
+    expect("long_copy", FINDING_DATA_RACE);
+    assert_said(last_run.report, "(copy_text)");
+    expect("printed", FINDING_DATA_RACE);
+    expect("packed", FINDING_DATA_RACE);
+    assert_said(last_run.report, "(pack_text)");
+    expect("appended", FINDING_DATA_RACE);
+}
+END_TEST
+
+START_TEST(synchronized_accesses_do_not_race)
+{
+    expect("same_lock", FINDING_PASSED);
+    expect("atomic_flag", FINDING_PASSED);
+    expect("volatile_flag", FINDING_PASSED);
+    expect("posted", FINDING_PASSED);
+    expect("reader_then_writer", FINDING_PASSED);
+}
+END_TEST
+
+START_TEST(separate_memory_does_not_race)
+{
+    expect("only_reads", FINDING_PASSED);
+    expect("neighbors", FINDING_PASSED);
+    expect("reused_memory", FINDING_PASSED);
+}
+END_TEST
+
+START_TEST(only_a_deadlock_proves_a_cycle)
+{
+    expect("opposite_orders", FINDING_DEADLOCK);
+    assert_said(last_run.report, "(forward)");
+    assert_said(last_run.report, "(backward)");
+    expect("orders_kept_apart", FINDING_LOCK_CYCLE);
+    expect("orders_below_a_lock", FINDING_PASSED);
+    expect("orders_before_a_start", FINDING_PASSED);
+}
+END_TEST
+
+START_TEST(the_check_changes_no_run)
+{
+    char *functions[] = {"unlocked_read", "opposite_orders"};
+    use_racing_nodes();
+    for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
+        unsetenv("SIM_RACES");
+        passes(one_life, functions[i]);
+        ck_assert_int_ne(last_run.noted, FINDING_PASSED);
+        uint64_t hash = last_run.hash;
+        setenv("SIM_RACES", "0", 1);
+        expect(functions[i], FINDING_PASSED);
+        ck_assert_uint_eq(last_run.hash, hash);
+    }
+}
+END_TEST
+
+START_TEST(new_memory_has_a_pattern)
+{
+    expect("uninitialized", FINDING_PASSED);
+    assert_said(last_run.output, "block[40]: 254");
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    const struct unit_test tests[] = {
+        {"races", "a race is reported with both accesses and their locks",
+         a_race_names_both_accesses, 0},
+        {"races", "what a given function reads or writes counts",
+         given_functions_access_memory, 0},
+        {"races", "locks, atomics, volatile and semaphores order accesses",
+         synchronized_accesses_do_not_race, 0},
+        {"races", "reads, neighboring bytes and reused memory do not race",
+         separate_memory_does_not_race, 0},
+        {"races", "a lock cycle is a finding only if a rerun deadlocks",
+         only_a_deadlock_proves_a_cycle, 0},
+        {"races", "a seed gives the same run with and without the check",
+         the_check_changes_no_run, 0},
+        {"races", "a node's new memory has a pattern, not an old value",
+         new_memory_has_a_pattern, 0},
+    };
+    return unit_main(argc, argv, "races", tests,
+                     sizeof tests / sizeof tests[0]);
+}
