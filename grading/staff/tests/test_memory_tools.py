@@ -1,6 +1,7 @@
 """Tests that valgrind and the sanitizers show a server's mistake on one screen.
 
-Leaks and data races are exercises of lab 0, which test_lab0.py works through.
+What plain `make test` finds is in the exercises of lab 0, which
+test_lab0.py works through.
 """
 import re
 from pathlib import Path
