@@ -596,7 +596,15 @@ class Instructor:
         self.counts["new late rules"] += 1
 
     def correct_tests(self) -> None:
+        """First removes the rows with more points than the test will be worth, since
+        the grader would refuse the correction."""
         one = self.rng.choice([15, 25])
+        for deadline in self.world.deadlines:
+            for line in list(self.lines[deadline, "overrides.csv"]):
+                if line.about and line.about.kind is Kind.TEST:
+                    _who, _action_or_test, points, *_ = line.cells
+                    if float(points) > one:
+                        self.remove_line(deadline, "overrides.csv", line)
         self.world.test_points = {"one": one, "two": TESTS_MAX - one}
         self.world.record(f"the tests' points are now {self.world.test_points}")
         self.desk.term.draft = edition(**self.world.test_points)
