@@ -41,7 +41,7 @@ def fails(base: str, program: str, title: str) -> bool:
         parallel=trials.LEAST,
         factor="1" if program.endswith("-sim") else "",
     )
-    ((_, verdict),) = trials.ended([run], 1)
+    ((_, verdict),) = trials.ended([run], 1, suites.Run.verdict)
     return verdict in ("fail", "timeout")
 
 

@@ -41,7 +41,7 @@ def of(bug: tables.Bug, tests: list[suites.Test]) -> Planned:
     seed, title = bug.witness or (FIRST_SEED, allowed[0].title)
     for test in allowed:
         if test.title == title:
-            return Planned(1, test, seed=seed)
+            return Planned(1, test, seed=seed, finding=bug.finding)
     raise bug.wrong(
         bug.line,
         f'`Witness:` names "{title}"; expected one of'
@@ -52,17 +52,21 @@ def of(bug: tables.Bug, tests: list[suites.Test]) -> Planned:
 def find_another(bug: tables.Bug, tests: list[suites.Test]) -> Planned | None:
     """Tries the simulated tests first, under several seeds."""
     allowed = candidates(bug, tests)
+    missed = of(bug, tests)
     plan = [
-        Planned(1, test, seed=seed)
+        missed._replace(test=test, seed=seed)
         for seed in range(FIRST_SEED, FIRST_SEED + SEEDS)
         for test in allowed
         if test.simulated
     ]
-    plan += (Planned(1, t, seed=FIRST_SEED) for t in allowed if not t.simulated)
-    missed = of(bug, tests)
+    plan += (
+        missed._replace(test=t, seed=FIRST_SEED) for t in allowed if not t.simulated
+    )
     runs = (trials.run_of(run, trials.WORK) for run in plan if run != missed)
     try:
-        trials.Bed(trials.WORK, bug.lab).plant(bug, (test.program for test in allowed))
+        trials.Bed(trials.WORK, bug.lab).plant(
+            bug, (test.program for test in allowed), trials.checked_programs(plan)
+        )
         with contextlib.closing(trials.ended(runs, 1)) as results:
             for run, verdict in results:
                 if trials.is_caught(run.planned.test, verdict):
@@ -82,8 +86,9 @@ def trials_of(bugs: list[tables.Bug], tests: list[suites.Test]) -> list[Trial]:
         capping = caps.run_of(bug, tests)
         if capping and bug.capping != (witness.seed, witness.test.title):
             plan.insert(0, capping)
-        if (witness.test.title, witness.seed) not in controlled:
-            controlled.add((witness.test.title, witness.seed))
+        control = witness.test.title, witness.seed, witness.checked
+        if control not in controlled:
+            controlled.add(control)
             plan.insert(0, witness._replace(number=trials.CONTROL))
         result.append(Trial(bug, plan))
     return result

@@ -187,7 +187,7 @@ def bug_of(table, id_):
 def simulated_test(bug):
     """The name of a simulated cluster test that the bug's entry lists, or None."""
     names = [text.partition(" sim: ")[2] for _, text in bug.wanted]
-    return None if bug.simulation else next(filter(None, names), None)
+    return None if bug.simulation or bug.finding else next(filter(None, names), None)
 
 
 def check_bug(tree, bug):

@@ -8,7 +8,7 @@ from grading.staff.bugs import tables, trials, witness
 from grading.support import suites
 
 # "wrong" fails with any seed, and "rare" with seed 3. "broken" always fails.
-# "stale" gives a wrong answer with seed 2.
+# "stale" gives a wrong answer with seed 2. "racy" and "overrun" add a check's row.
 RUN_TESTS = """#!/bin/sh
 while [ "$1" != -o ]; do shift; done
 verdict=pass answer=false
@@ -16,15 +16,22 @@ case "$(cat common/rpc/*.c) $T, $SEED" in
 *stale*', 2') verdict=fail answer=true ;;
 *stale* | *wrong* | *rare*', 3' | *broken*) verdict=fail ;;
 esac
-printf '{"suite": "%s", "name": "%s", "verdict": "%s", ' \\
-    "${T%: *}" "${T#*: }" $verdict >"$2"
-printf '"machine_factor": 1, "wrong_answer": %s}' $answer >>"$2"
+row() {
+    printf '{"suite": "%s", "name": "%s", "verdict": "%s", ' "${T%: *}" "${T#*: }" $1
+    echo '"machine_factor": 1, "finding": "'$2'", "wrong_answer": '$answer'}'
+}
+row $verdict its_own >"$2"
+case "$(cat common/rpc/*.c) $3" in
+*racy*) row fail data_race ;;
+*overrun*--check) row fail memory_error ;;
+esac >>"$2"
 """
 SEEDED = {"part": "x", "faults": 0, "published_seeds": 2}
 LATER = SEEDED | {"part": "y"}
 TESTS = [
     suites.Test("rpc: works", "works", "a_test", False, "safety", 5),
     suites.Test("rpc sim: works", "works", "a_test-sim", True, "safety", 0),
+    suites.Test("rpc: unit", "unit", "build/tests/u_test", False, "safety", 5),
     suites.Test("rpc: broken", "broken", "b_test", False, "safety", 5),
     suites.Test("rpc sim: seeded", "seeded", "c_test-sim", True, "safety", 0, SEEDED),
     suites.Test("rpc sim: later", "later", "c_test-sim", True, "safety", 0, LATER),
@@ -37,7 +44,7 @@ def tree(scratch, monkeypatch, isolated):
     files = {
         "common/rpc/a.c": "good\n",
         "common/rpc/b.c": "good\n",
-        "Makefile": "suite:\n",
+        "Makefile": "suite build/checked/tests/u_test:\n",
         "build/flags": "",
         suites.RUN_TESTS: RUN_TESTS,
     }
@@ -76,6 +83,20 @@ def test_a_witness_that_misses_fails_and_its_suggested_successor_passes(capsys):
 def test_a_test_that_always_fails_is_not_a_witness():
     assert missed(bug("wrong", test="broken")) == {
         "rpc: broken": "fails without the bug as well"
+    }
+
+
+def test_a_check_catches_only_the_bugs_that_declare_its_finding():
+    assert missed(bug("racy", "Finding: data_race")) == {}
+    assert missed(bug("overrun", "Finding: memory_error", test="unit")) == {}
+    assert missed(bug("overrun", test="unit")) == {"rpc: unit": "pass in run 1"}
+    assert missed(bug("racy", test="unit")) == {"rpc: unit": "data_race in run 1"}
+    assert missed(bug("racy", "Finding: deadlock", test="unit"))
+
+
+def test_a_bug_with_a_finding_must_pass_the_test_itself():
+    assert missed(bug("racy wrong", "Finding: data_race", test="unit")) == {
+        "rpc: unit": "data_race and its_own in run 1"
     }
 
 
