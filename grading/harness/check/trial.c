@@ -571,7 +571,7 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
 
     srunner_free(runner);
     struct page *done = page;
-    page = outer_page; // first, for end_late
+    page = outer_page;                           // first, for end_late
     if (self_get()->hints == &done->crash.hints) // it ran without a fork
         self_get()->hints = NULL;
     munmap(done, sizeof *done);
