@@ -106,6 +106,13 @@ static const struct probe *ask(struct run *run, struct test *test,
                       1, 0);
 }
 
+// A finding such as a race costs nothing once the part has lost a test. So it
+// waits for the check's other runs, which may cost their own tests.
+static bool waits_for_twins(const struct test *test)
+{
+    return test_step(test) == STEP_SEEDS && test->price == PRICE_NOT_FULL;
+}
+
 // The runs go side by side. Their findings count in the order of the tests, as
 // if each had waited for the one before.
 static void run_check(struct run *run, const struct check *check)
@@ -120,8 +127,13 @@ static void run_check(struct run *run, const struct check *check)
         if (probe == NULL)
             continue;
         probe_charge(probe, test);
-        points_deduct(run, test);
+        if (!waits_for_twins(test))
+            points_deduct(run, test);
     }
+    for (size_t i = 0; i < run->test_count; i++)
+        if (is_of_check(run, run->tests[i], check) &&
+            waits_for_twins(run->tests[i]))
+            points_deduct(run, run->tests[i]);
 }
 
 static int compare_tests(const void *a, const void *b)
