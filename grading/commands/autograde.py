@@ -39,10 +39,12 @@ from grading.support import findings, record, shares, storage, suites, workbench
 
 LIMIT_S = "540"  # Gradescope silently kills a run after 10 to 40 minutes
 ONLY_GRADED = "WITHOUT=$(UNGRADED)"  # ungraded tests would only cost time
+# A finding of the checked build has a row that looks like a failure of its test.
+UNCHECKED = "--eval=override CHECKS :="
 NOT_FINAL = (
     "these points are not final. Not checked here: the searches, the published seeds, "
-    "memory errors, and whether a failure repeats. `make points` checks them, as the "
-    "final grading does"
+    "memory errors, races, and whether a failure repeats. `make points` checks them, "
+    "as the final grading does"
 )
 
 
@@ -173,7 +175,8 @@ def run_tests(work_dir: str, submission: Submission, log_path: str) -> str:
     """Runs `make test` under a time limit, and returns the end of its output."""
     time_limit = os.environ.get("AUTOGRADER_S", LIMIT_S)
     timeout = ["timeout", "-k", "10", time_limit]
-    make = ["make", "-C", work_dir, "test", f"LAB={submission.lab.number}", ONLY_GRADED]
+    lab = f"LAB={submission.lab.number}"
+    make = ["make", "-C", work_dir, UNCHECKED, "test", lab, ONLY_GRADED]
     with open(log_path, "w+b") as log:
         if submission.files:
             subprocess.run([*timeout, *make], stdout=log, stderr=log, check=False)
