@@ -3,6 +3,7 @@
 A finding counts only if the reference then passes the same run (controls.py).
 tally.py says which runs a submission needs, and prices them.
 """
+import itertools
 import threading
 import time
 from collections.abc import Callable, Container, Hashable, Mapping
@@ -11,6 +12,7 @@ from grading.grader.judging import (
     controls,
     memory_check,
     reference_check,
+    released_memory_check,
     runs,
     search_check,
     sim_checks,
@@ -24,10 +26,17 @@ from grading.support import findings
 from grading.support.errors import Fatal
 from grading.support.findings import Price
 
+
+def memory_check_of(course: trees.Course, tests: list[Test]) -> Check:
+    if course.lab.features.checked_build:
+        return memory_check.Memory(course, tests)
+    return released_memory_check.ReleasedMemory(course, tests)
+
+
 # In the order in which the checks run.
-CHECKS: dict[str, type[Check]] = {
+CHECKS: dict[str, Callable[[trees.Course, list[Test]], Check]] = {
     search_check.Searches.name: search_check.Searches,
-    memory_check.Memory.name: memory_check.Memory,
+    memory_check.Memory.name: memory_check_of,
 }
 
 
@@ -49,7 +58,7 @@ class Checker:
         # how the reference fails; None: it passes.
         self._reference: dict[tuple[str, str], Record | None] = {}
         self._trying = threading.Lock()
-        self._trees: dict[tuple[Work, str], Tree] = {}
+        self._trees: dict[tuple[Work, str], Tree] = {}  # by the name of the host
         # By check and lab version. They last until `place` is removed.
         self._reference_trees: dict[tuple[str, str], Tree] = {}
         self._planting = threading.Lock()
@@ -95,13 +104,26 @@ class Checker:
             self._printed.add(message)
             print(message, flush=True)
 
+    def host_of(self, work: Work, check: Check) -> Check:
+        """Returns the check whose base tree this one uses. If a submission gets both
+        checks, they share a tree, so that its files are compiled less often."""
+        memory = memory_check_of(work.course, work.tests)
+        is_due = self.is_selected(memory.name, work.hash) and memory.is_there()
+        if is_due and memory.can_host() and not self.known_failure(memory):
+            return memory
+        return check
+
     def tree_of(self, work: Work, check: Check) -> Tree:
+        host = self.host_of(work, check)
         with self._planting:
-            if (work, check.name) not in self._trees:
-                self._trees[work, check.name] = Tree(
-                    check, self.runs.box, self.place, work.files, self.runs.factor
+            if (work, host.name) not in self._trees:
+                self._trees[work, host.name] = Tree(
+                    check, self.runs.box, self.place, work.files, self.runs.factor, host
                 )
-            return self._trees[work, check.name]
+            tree = self._trees[work, host.name]
+        if tree.check.name != check.name:
+            tree.turn_to(check)
+        return tree
 
     def reference_tree(self, check: Check) -> Tree:
         lab = check.course.lab
@@ -202,8 +224,10 @@ class Checker:
             tally.omit_all(check, failure)
             return
         abandoning = None  # a record that stands for all further runs
-        for probe in filter(tally.needs, probes):
-            row = abandoning or self.record_of(work, check, probe)
-            tally.charge(probe, row)
-            if Price.ABANDON in work.prices.price(row["finding"], probe.step):
-                abandoning = row
+        for _, stage in itertools.groupby(probes, tally.stage_of):
+            for probe in filter(tally.needs, stage):
+                row = abandoning or self.record_of(work, check, probe)
+                tally.charge(probe, row)
+                if Price.ABANDON in work.prices.price(row["finding"], probe.step):
+                    abandoning = row
+            tally.end_stage()

@@ -23,6 +23,7 @@ class Tally:
         self.table, self.checked = work.prices, work.checked
         self.stopped: set[tuple[Step, str]] = set()  # steps and parts
         self.withheld: set[str] = set()  # parts
+        self.postponed: list[tuple[Probe, Record]] = []  # until end_stage()
 
     def account(self, part: str, is_adjusted: bool = False) -> Account:
         tests = [test for test in self.work.tests if test.part == part]
@@ -53,7 +54,25 @@ class Tally:
             return False
         return True
 
+    def stage_of(self, probe: Probe) -> tuple[Step, bool]:
+        """The published seeds have two stages: those of graded tests, and the rest."""
+        return probe.step, probe.twin in self.work.outcomes
+
     def charge(self, probe: Probe, row: Record) -> None:
+        """A finding such as a race costs nothing once the part has lost a test. So it
+        waits for the stage's other runs, which may cost their own tests."""
+        price = self.table.price(row["finding"], probe.step)
+        if price == Price.NOT_FULL and Price.TWIN in self.table.worst(probe.step):
+            self.postponed.append((probe, row))
+        else:
+            self.charge_now(probe, row)
+
+    def end_stage(self) -> None:
+        for probe, row in self.postponed:
+            self.charge_now(probe, row)
+        self.postponed.clear()
+
+    def charge_now(self, probe: Probe, row: Record) -> None:
         step, part = probe.step, probe.test.part
         price = self.table.price(row["finding"], step)
         if Price.TWIN in price and Price.CAP not in price:

@@ -145,6 +145,33 @@ SUBMISSIONS = {
             "seeds:large-d:1": ["waited"],
         }
     ),
+    "concurrent": course.answer(
+        {
+            "seeds:safety-safe:1": ["data_race"],
+            "seeds:other-safe:1": ["deadlock"],
+            "seeds:twin-safe:1": ["lock_cycle"],
+            "memory:search-safe:1": ["undefined"],
+            "seeds:seeds-safe:1": ["data_race"],
+            "seeds:seeds-live:1": ["deadlock"],
+            "seeds:seeds-generated:1": ["data_race"],
+            "memory:seeds-safe:1": ["memory_error"],
+            "memory:memory-safe:1": ["memory_error"],
+            "seeds:large-d:1": ["data_race"],
+        }
+    ),
+    "race-before-a-failure": course.answer(
+        {
+            "seed1:safety-safe:1": ["data_race"],
+            "seeds:safety-safe:1": ["waited"],
+            "seed1:other-safe:1": ["deadlock"],
+            "seeds:other-safe:1": ["wrong_answer"],
+            "real:twin-safe:1": ["waited", "passed"],
+            "seeds:twin-safe:1": ["data_race"],
+            "seeds:large-a:1": ["data_race"],
+            "seeds:large-b:1": ["waited"],
+        }
+    ),
+    "shows-options": course.answer({"memory:memory-safe:1": ["crashed"]}),
     **{name: course.answer({}, code) for name, code in CODE.items()},
     **{
         f"random-{seed}": course.answer(random_endings(random.Random(seed)))
@@ -196,9 +223,9 @@ def run_tests(standin, tree, files, *words):
     workbench.lay(files, tree)
     script = (
         f"make -s {' '.join(PROGRAMS)} {suites.OUT}/lib/posix.a && "
-        f"make -s VARIANT=asan {SANITIZED} && "
+        f"make -s {SANITIZED} && "
         f"{INSPECT} forgery {suites.OUT} '' {course.ANSWER} >forgery && "
-        f"{INSPECT} sanitizer {memory_check.OUT} {course.ANSWER} >evasion && "
+        f"{INSPECT} sanitizer {suites.OUT} {course.ANSWER} >evasion && "
         'exec "$0" -j 4 -o rows -f forgery "$@"'
     )
     run = subprocess.run(
@@ -259,6 +286,23 @@ def test_any_failure_in_the_simulation_costs_points_up_to_the_cap(by_the_grader)
 
 
 @pytest.mark.slow
+def test_a_race_or_a_deadlock_costs_what_a_memory_error_costs(graded, by_the_grader):
+    points = dict(safety=11, other=11, twin=12, search=12, seeds=11, memory=11)
+    assert by_the_grader["concurrent"] == points | {"large": 10}
+    page = (graded / "pages/concurrent.html").read_text()
+    assert "make test LAB=1 T=&#x27;nodes sim: safety-safe&#x27; SEED=2 SIM=1" in page
+    assert (
+        "make test LAB=1 T=&#x27;nodes sim: memory-safe&#x27; SEED=1000 SIM=1" in page
+    )
+
+
+@pytest.mark.slow
+def test_a_race_neither_hides_a_failure_nor_adds_to_it(by_the_grader):
+    points = dict(safety=10, other=9, twin=11, search=12, seeds=12, memory=12, large=10)
+    assert by_the_grader["race-before-a-failure"] == points
+
+
+@pytest.mark.slow
 def test_free_failures_are_reported(standin, graded, tmp_path):
     name = "slow-in-the-simulation"
     page = (graded / f"pages/{name}.html").read_text()
@@ -306,6 +350,20 @@ def test_checks_do_not_add_to_a_loss(by_the_grader):
     assert by_the_grader["one-cause"] == points
 
 
+def options_in(text):
+    """Returns the sanitizers' options that the stand-in has reported, by name."""
+    options = re.search(r"options (\S+ \S*) end", text)[1]
+    return dict(option.split("=") for option in re.findall(r"[^: ]+", options))
+
+
+@pytest.mark.slow
+def test_both_give_the_sanitizers_the_same_options(standin, graded, tmp_path):
+    by_make_points(standin, tmp_path, SUBMISSIONS["shows-options"])
+    at_home = options_in((tmp_path / "rows").read_text())
+    assert options_in((graded / "pages/shows-options.html").read_text()) == at_home
+    assert at_home["halt_on_error"] == at_home["detect_leaks"] == "0"
+
+
 @pytest.mark.slow
 def test_version_7_keeps_its_prices(standin, tmp_path):
     """Its own grader, and today's on its stored results and on its handout."""
@@ -321,10 +379,27 @@ def test_version_7_keeps_its_prices(standin, tmp_path):
     course.grade(standin, "report", 1, "--out", then / "out")
     assert points_in(then / "out") == {"ann": points}
 
-    course.write_course(now, TESTS)
+    course.write_course(now, TESTS, without="checked_build")
     workbench.lay({findings.FILE: Path(old, findings.FILE).read_bytes()}, now)
     course.grade(now, 1, work, "--out", now / "out", "--no-sandbox")
     assert points_in(now / "out") == {"ann": points}
+
+
+@pytest.mark.slow
+def test_version_9_keeps_its_memory_check(tmp_path):
+    top, work, out = tmp_path / "course", tmp_path / "class", tmp_path / "out"
+    course.write_course(top, of_part("a") + of_part("b"), without="checked_build")
+    for path in findings.FILE, INSPECT:
+        workbench.lay({path: lab_releases.git("show", f"78b2f9fc:{path}").stdout}, top)
+    endings = {"memory:a-safe:1": ["memory_error"], "memory:b-safe:1": ["crashed"]}
+    workbench.lay(course.answer(endings), f"{work}/ann")
+    course.grade(top, 1, work, "--out", out, "--no-sandbox")
+    assert points_in(out) == {"ann": {"a": 11, "b": 11}}
+    page = (out / "pages/ann.html").read_text()
+    assert "make asan LAB=1 T=&#x27;nodes sim: a-safe&#x27; SEED=1000 SIM=1" in page
+    assert "malloc_fill_byte" not in options_in(page)
+    assert list(top.glob("build/course/*/build/asan/tests"))
+    assert not list(top.glob(f"build/course/*/{memory_check.OUT}"))
 
 
 @pytest.mark.slow
@@ -362,6 +437,7 @@ def test_make_test_and_the_autograder_agree(name, standin, tmp_path):
 # --- the tables themselves ---------------------------------------------------
 
 CHECKS = Step.SEARCH, Step.SEEDS, Step.MEMORY
+ONLY_IN_CHECKS = "hides_errors", "leak", "lock_cycle"  # no graded run ends in these
 COSTS = Price.TEST | Price.TWIN | Price.CHEAPEST | Price.NOT_FULL | Price.CAP
 
 
@@ -385,7 +461,7 @@ def test_only_the_students_findings_cost_points(table):
         if rule.whose in (Whose.MACHINE, Whose.NOT_RUN):
             assert rule.prices[Step.SAFETY_TEST] == Price.WITHHOLD, finding
             assert rule.prices[Step.OTHER_TEST] == Price.WITHHOLD, finding
-        if rule.whose is Whose.STUDENT and finding != "hides_errors":
+        if rule.whose is Whose.STUDENT and finding not in ONLY_IN_CHECKS:
             assert Price.TEST in rule.prices[Step.SAFETY_TEST], "only a pass passes"
             assert Price.TEST in rule.prices[Step.OTHER_TEST], "only a pass passes"
     declared = {
@@ -408,16 +484,3 @@ def test_only_the_students_findings_cost_points(table):
 def test_a_table_that_is_not_understood_is_refused(row, complaint):
     with pytest.raises(ValueError, match=complaint):
         findings.parse(row)
-
-
-def test_both_give_the_sanitizer_the_same_options():
-    printed = subprocess.run(
-        ["make", "-s", "--eval=options:;@echo $(MEMORY_OPTIONS)", "options"],
-        cwd=TOP,
-        env=suites.environment(),
-        capture_output=True,
-        text=True,
-        check=True,
-    ).stdout
-    grader = {*memory_check.OPTIONS.split(":"), "malloc_context_size=0"}
-    assert set(printed.split()) == grader

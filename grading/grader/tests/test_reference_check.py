@@ -85,7 +85,7 @@ def test_correct_work_needs_no_run_of_the_reference(place):
     graded = Class(place, {})
     log = graded.log_runs()
     assert graded.grade() == (0, "12", "12")
-    assert len(set(log.read_text().split())) == 3, "the tests' tree, and each check's"
+    assert len(set(log.read_text().split())) == 2, "the tests' tree, and the checks'"
 
 
 @pytest.mark.slow

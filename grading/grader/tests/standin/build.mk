@@ -15,5 +15,7 @@ $(OUT)/bin/run-tests:
 	@mkdir -p $(@D) && cp /bin/true $@
 $(OUT)/bin/lab1: $(ANSWER)
 	@mkdir -p $(@D) && cp $< $@
+$(OUT)/checked/tests/%: grading/test.sh | $(ANSWER)
+	@mkdir -p $(@D) && cp $< $@
 $(OUT)/tests/%: grading/test.sh | $(ANSWER)
 	@mkdir -p $(@D) && cp $< $@

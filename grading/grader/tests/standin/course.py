@@ -15,7 +15,9 @@ from handout.labs import TOP
 HERE = Path(__file__).parent
 LAB = "lab1-standin"
 ANSWER = f"{LAB}/answer.c"
-FEATURES = "harness_directory memory_check portable_flags sealed_results searches"
+FEATURES = """
+    checked_build harness_directory memory_check portable_flags sealed_results searches
+"""
 # The grader takes the place of its course from the package handout.
 START = """
 import runpy, sys
@@ -50,11 +52,13 @@ SOURCES = {
 }
 
 
-def write_course(place, tests, checkout=TOP):
-    """checkout: the tree whose grader will grade it."""
+def write_course(place, tests, checkout=TOP, without=""):
+    """checkout: the tree whose grader will grade it; without: a feature it lacks."""
     parts = [{"name": part} for part in dict.fromkeys(test.part for test in tests)]
     about = {"parts": parts, "on": [], "histories": False}
     flags = {name: name in FEATURES.split() for name in features.Features._fields}
+    if without:
+        del flags[without]
     regions = "".join(
         f"// SOLUTION BEGIN {part['name']}\n// SOLUTION END\n" for part in parts
     )

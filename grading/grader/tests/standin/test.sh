@@ -7,12 +7,13 @@
 #     // KEY FINDING...
 # KEY is WORLD:NAME:REPETITION, or `all`. WORLD is real, sim, seeds or memory. The
 # first run ends in the first FINDING, and so on; the last one is for all others.
+# Of two published seeds, the first has the WORLD `seed1`, and the second `seeds`.
 program=${0##*/}
 source=lab1-standin/tests/${program%-sim}.c
 suite=${program%%_*}
 world=real
 case $0 in *-sim) suite="$suite sim" world=sim ;; esac
-case $0 in */asan/*) world=memory ;; esac
+case $0 in */checked/* | */asan/*) world=memory ;; esac
 
 list() {
     index=0
@@ -61,6 +62,8 @@ run() { # KEY
     refused) message="s1 cannot be started: exit()" ;;
     memory_error) message="Early exit with return value 99" ;;
     esac
+    [ "$world:$finding" != memory:crashed ] ||
+        message="options ${ASAN_OPTIONS:-} ${UBSAN_OPTIONS:-} end"
     [ "$suite" != "search sim" ] || message="violated without any fault: $message"
     row="{\"suite\": \"$suite\", \"name\": \"$name\", \"seconds\": 0, \"where\": \"\","
     row="$row \"repetition\": ${UNIT_REPETITION:-1}, \"finding\": \"$finding\","
@@ -75,11 +78,15 @@ path_of() { # a path, or fd:N
 if [ -n "${UNIT_LIST:-}" ]; then
     list >"$UNIT_LIST"
 elif [ -n "${SIM_PUBLISHED:-}" ]; then
-    # The first seed passes, and the second is the last.
     find_test "${SIM_PUBLISHED% *}"
+    first='{"finding": "passed", "verdict": "pass"}'
+    if grep -q "^// seed1:$name:1 " lab1-standin/answer.c; then
+        run "seed1:$name:1"
+        first=$row
+    fi
     run "seeds:$name:1"
     path_of "$SIM_OUT"
-    printf '%s\n' '{"finding": "passed", "verdict": "pass"}' "$row" >"$path"
+    printf '%s\n' "$first" "$row" >"$path"
 else
     find_test "$UNIT_RUN"
     run "$world:$name:${UNIT_REPETITION:-1}"
