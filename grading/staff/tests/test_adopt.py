@@ -144,5 +144,5 @@ def test_make_points_builds_no_adopted_file(lab4):
 
     adopt(lab4)
     assert ACCEPTOR in commands("all")
-    assert "VARIANT=memory" in commands("points")
+    assert ".checked.o" in commands("points")
     assert ACCEPTOR not in commands("points")
