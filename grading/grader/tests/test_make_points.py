@@ -431,7 +431,7 @@ def test_make_test_and_the_autograder_agree(name, standin, tmp_path):
             earned,
             "infrastructure" in words,
         )
-    assert "not checked: searches, memory errors, published seeds" in printed
+    assert "not checked: searches, races, memory errors, published seeds" in printed
 
 
 # --- the tables themselves ---------------------------------------------------
