@@ -8,8 +8,8 @@ plain     := $(filter-out $(real_time) %search_cluster_test-sim %_plot-sim,$(rea
 checked    = $(patsubst $(HERE)/%,$(LINKED)/checked/tests/$(name)/%,$(filter $(plain),$(1)))
 CHECKED_TESTS += $(call checked,$(plain))
 
-checked_check  := $(call libs_for,checked,$(check))
-checked_tested := $(call libs_for,checked,$(TESTED))
+checked_check  := $(call checked_libs,$(check))
+checked_tested := $(call checked_libs,$(TESTED))
 $(call checked,$(judges)): $(LIB)/$(helpers).list $(harness) $(checked_check) $(checked_tested)
 $(call checked,$(filter-out $(judges),$(real))): $(LIB)/$(helpers)-unit.list $(checked_tested) $(checked_check)
 $(call checked,$(filter-out $(judges),$(simulated))): $(LIB)/$(helpers).list $(checked_tested) $(checked_check) $(harness)

@@ -104,9 +104,9 @@ CHECKED_SOURCES := $(addprefix common/runtime/,alloc buf sim/code sim/coroutine 
     $(addprefix grading/harness/check/,crash tool_report usage)
 with_checked = $(filter-out $(CHECKED_SOURCES:=.c) $(CHECKED_SOURCES:%=$(OUT)/%.sim.o),$(1)) \
     $(patsubst %,$(OUT)/%.checked.o,$(filter $(CHECKED_SOURCES),$(patsubst $(OUT)/%.sim.o,%,$(1:.c=))))
-# $(call libs_for,race,LISTS): these libraries, each in that form if it has one.
-WITH_FORMS := $(call libs,lab% kv posix sim check)
-libs_for    = $(foreach list,$(2),$(if $(filter $(WITH_FORMS),$(list)),$(list:.list=-$(1).list),$(list)))
+# $(call checked_libs,LISTS): these libraries, each in its checked form if it has one.
+ARE_CHECKED := $(call libs,lab% kv posix sim check)
+checked_libs = $(foreach list,$(1),$(if $(filter $(ARE_CHECKED),$(list)),$(list:.list=-checked.list),$(list)))
 
 CHECKED_TESTS :=
 ifeq ($(VARIANT),debug)

@@ -19,6 +19,10 @@ struct sim_code {
 // build/debug/bin/lab2 -> build/debug/sim/lab2.so; owned. NULL: no such file.
 char *sim_code_path(const char *program);
 
+// Whether that path is sim/lab2.plain.so from now on, where that file exists.
+// It lacks the hooks of race.h, which would slow a search by a third.
+void sim_code_prefer_plain(bool does);
+
 // For a node that runs `program`, build/debug/bin/lab2. Messages of the loader
 // go to stderr.
 struct sim_code sim_code_load(const char *program);

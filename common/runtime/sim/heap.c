@@ -62,6 +62,12 @@ int64_t sim_heap_touched(int heap)
     return sim_heap_used(heap);
 }
 
+bool sim_heap_has(const void *p)
+{
+    (void)p;
+    return false;
+}
+
 size_t sim_heap_block_size(const void *p)
 {
     (void)p;
@@ -380,13 +386,19 @@ static size_t size_from(const struct head *b, const char *p)
     return b == NULL ? 0 : b->size - (size_t)(p - (const char *)(b + 1));
 }
 
+bool sim_heap_has(const void *p)
+{
+    for (size_t i = 0; i < extent_count; i++)
+        if ((uintptr_t)p - (uintptr_t)extents[i].from < extents[i].size)
+            return true;
+    return false;
+}
+
 size_t sim_heap_block_size(const void *p)
 {
     const struct head *b = (const struct head *)p - 1;
-    for (size_t i = 0; i < extent_count && (uintptr_t)p % GRAIN == 0; i++)
-        if ((uintptr_t)b - (uintptr_t)extents[i].from < extents[i].size)
-            return b->state == IN_USE ? b->size : SIZE_MAX;
-    return SIZE_MAX;
+    bool is_block = (uintptr_t)p % GRAIN == 0 && sim_heap_has(b);
+    return is_block && b->state == IN_USE ? b->size : SIZE_MAX;
 }
 
 // --- What the program calls -------------------------------------------------

@@ -36,6 +36,8 @@ bool sim_heap_is_reused(void);
 // Before it goes back: zeroes or unmaps what heaps have grown by since then.
 void sim_heap_shrink(void);
 
+bool sim_heap_has(const void *p); // whether the address is in any heap
+
 // The bytes that were asked for, if a block begins at `p`; otherwise SIZE_MAX.
 size_t sim_heap_block_size(const void *p);
 

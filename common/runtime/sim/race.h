@@ -28,9 +28,15 @@ struct thread;
 
 // --- For the harness, before a run starts its nodes ---
 
+enum race_mode {
+    RACE_OFF,
+    RACE_DETECT, // of a data race, it records only the later access
+    RACE_REPORT, // it records both, which takes twice as long
+};
+
 // The check is off at first. It also stays off for a program without hooks, and
 // under a tool that replaces malloc.
-void race_enable(bool is_wanted);
+void race_set_mode(enum race_mode mode);
 
 // Makes the next run hold threads back at one step of the cycle, or at all of
 // them if `step` is cycle->count. That run exits at the first deadlock. With

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/sim/code.h"
 #include "common/runtime/sim/race.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/source.h"
@@ -30,7 +31,8 @@ bool races_watch(const struct graded_test *test)
         record = sim_record_new();
     sim_record_use(record);
     sim_record_clear(record);
-    race_enable(true);
+    race_set_mode(RACE_DETECT);
+    sim_code_prefer_plain(false);
     return true;
 }
 
@@ -128,39 +130,48 @@ void race_report_release(struct race_report *report)
     free(report->text);
 }
 
-// --- Lock cycles ------------------------------------------------------------
+// --- Further runs -----------------------------------------------------------
 
-// Holds back each step alone, and then all together. Returns whether a run has
-// deadlocked. Any other failure of these runs may be due to the delays.
-static bool try_cycle(struct seeds *s, uint64_t seed,
-                      const struct race_finding *cycle)
+// Returns what a further run with the seed finds, in a static variable. Any
+// other failure of that run is ignored. The record of `s` stays as it is.
+static const struct race_findings *run_again(const struct seeds *s,
+                                             uint64_t seed, enum race_mode mode)
 {
-    for (size_t step = 0; cycle->count > 0 && step <= cycle->count; step++) {
-        struct trial t;
-        race_try_cycle(cycle, step);
-        seeds_run(s, seed, &t, NULL, NULL);
-        race_try_cycle(NULL, 0);
-        trial_release(&t);
-        if (s->record->races.deadlock.count > 0)
-            return true;
-    }
-    return false;
-}
-
-// Sets found->deadlock if one of its cycles deadlocks. The caller's record
-// stays that of the first run.
-static void try_cycles(const struct seeds *s, uint64_t seed,
-                       struct race_findings *found)
-{
+    static struct race_findings found;
     struct seeds again = *s;
+    struct trial t;
+    again.races = mode;
     again.record = sim_record_new();
     again.nodes = again.notes = again.states = NULL;
     sim_record_use(again.record);
-    for (size_t i = 0; i < RACE_CYCLES_MAX && found->deadlock.count == 0; i++)
-        if (try_cycle(&again, seed, &found->cycles[i]))
-            found->deadlock = again.record->races.deadlock;
+    seeds_run(&again, seed, &t, NULL, NULL);
+    trial_release(&t);
+    found = again.record->races;
     sim_record_use(s->record);
     sim_record_free(again.record);
+    return &found;
+}
+
+// A run with undefined behavior may not repeat. Then one access stays unknown.
+static void find_earlier_access(const struct seeds *s, uint64_t seed)
+{
+    const struct race_findings *found = run_again(s, seed, RACE_REPORT);
+    if (found->race.count > 0)
+        s->record->races.race = found->race;
+}
+
+// Holds back each step of a cycle alone, and then all of them together, until a
+// run deadlocks.
+static void try_cycle(const struct seeds *s, uint64_t seed,
+                      const struct race_finding *cycle)
+{
+    struct race_finding *deadlock = &s->record->races.deadlock;
+    for (size_t step = 0; step <= cycle->count && deadlock->count == 0;
+         step++) {
+        race_try_cycle(cycle, step);
+        *deadlock = run_again(s, seed, RACE_DETECT)->deadlock;
+        race_try_cycle(NULL, 0);
+    }
 }
 
 static bool tries_cycles(const struct seeds *s)
@@ -184,8 +195,12 @@ struct race_report races_report(struct seeds *s, uint64_t seed, bool quotes)
     if (found->race.count == 0 && found->deadlock.count == 0 &&
         tries_cycles(s)) {
         s->cycles_tried++;
-        try_cycles(s, seed, found);
+        for (size_t i = 0; i < RACE_CYCLES_MAX; i++)
+            if (found->cycles[i].count > 0)
+                try_cycle(s, seed, &found->cycles[i]);
     }
+    if (found->race.count == 1 && found->deadlock.count == 0 && s->fork)
+        find_earlier_access(s, seed);
     const char *program = found->program;
     if (found->deadlock.count > 0)
         return describe(FINDING_DEADLOCK, &found->deadlock, program, quotes);

@@ -87,7 +87,8 @@ void seeds_run(struct seeds *s, uint64_t seed, struct trial *t,
     free(text);
 
     sim_record_clear(s->record);
-    race_enable(!s->skips_races && races_apply_to(s->test));
+    race_set_mode(races_apply_to(s->test) ? s->races : RACE_OFF);
+    sim_code_prefer_plain(s->test->faults > 0);
     s->kept = kept != NULL;
     struct graded_test test = *s->test;
     test.test = NULL;

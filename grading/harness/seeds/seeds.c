@@ -102,6 +102,7 @@ static void seeds_init(struct seeds *s, const char *program, const char *suite)
         .tmp = tmp != NULL ? xstrdup(tmp) : NULL, // each run changes TMPDIR
         .time_scale = setting_number("LAB_TIME_SCALE", 1),
         .fork = true,
+        .races = RACE_DETECT,
         .states = setting("SIM_STATES_TO"),
         .record = sim_record_new(),
     };
@@ -226,9 +227,12 @@ static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
     char *difference = NULL;
     bool bad = t.verdict != VERDICT_PASS;
     unsigned replays = bad && !has_race ? o->times : 0;
-    unsigned same = replays > 0 ? seeds_replay(s, seed, &t, replays) : 0;
+    struct seeds unchecked = *s; // further runs of a failure are only slowed
+    unchecked.races = RACE_OFF;
+    unsigned same =
+        replays > 0 ? seeds_replay(&unchecked, seed, &t, replays) : 0;
     if (bad && !has_race && failures->count == 0 && o->kept != NULL) {
-        folder = seeds_keep(s, o->kept, o->whole, seed, &t);
+        folder = seeds_keep(&unchecked, o->kept, o->whole, seed, &t);
     } else if (!bad && o->twice && !seeds_same_again(s, seed, &difference)) {
         bad = true;
         verdict = "different";
@@ -236,8 +240,9 @@ static void run_seed(struct seeds *s, const struct settings *o, uint64_t seed,
     }
     if (o->published != NULL)
         t.finding = finding_of_published(s, seed, &t);
-    // A second race would cost nothing more, and ends each batch.
-    s->skips_races |= has_race && o->published != NULL;
+    // A second race would cost nothing more, and would end each batch.
+    if (has_race && o->published != NULL)
+        s->races = RACE_OFF;
     failures->count += bad;
     failures->last = t.finding;
     if (o->stop > 0 && o->out == NULL) // the reader is at gdb's prompt

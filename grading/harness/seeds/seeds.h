@@ -43,6 +43,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "common/runtime/sim/race.h"
 #include "common/runtime/sim/record.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/trial.h"
@@ -71,7 +72,7 @@ struct seeds {
     bool kept;             // what the run leaves is
     const char *nodes;     // file for what nodes print; NULL: none
     const char *states;    // file for their states; NULL: they are not read
-    bool skips_races;      // the race check is off (races.h)
+    enum race_mode races;  // for a test that races.h applies to
     unsigned cycles_tried; // runs whose lock cycles it has tried
 };
 

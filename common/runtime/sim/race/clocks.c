@@ -13,11 +13,13 @@
 
 struct race_thread *race_current;
 bool race_has_hooks;
+bool race_keeps_sites;
 static bool is_enabled;
 
-void race_enable(bool is_wanted)
+void race_set_mode(enum race_mode mode)
 {
-    is_enabled = is_wanted;
+    is_enabled = mode != RACE_OFF;
+    race_keeps_sites = mode == RACE_REPORT;
 }
 
 void *race_allocate(size_t size)
@@ -74,6 +76,13 @@ static void inherit_clocks(struct race_thread *t)
     begin_epoch(parent);
 }
 
+void race_share(const void *data)
+{
+    for (struct thread *t = sim_threads(); t != NULL; t = t->next)
+        if (t->race != NULL && race_is_private(t->race, data))
+            t->race->private_size = 0;
+}
+
 // Without the simulation's own malloc, race_forget would never be called.
 static bool is_checked(const struct process *node)
 {
@@ -91,7 +100,11 @@ void race_thread_starts(struct thread *thread)
         memset(node->race, 0, sizeof *node->race);
     }
     struct race_thread *t = race_allocate(sizeof *t);
-    *t = (struct race_thread){.thread = thread, .node = node->race};
+    *t = (struct race_thread){.thread = thread,
+                              .node = node->race,
+                              .stack = (uintptr_t)thread->coroutine.bottom,
+                              .private_size = thread->coroutine.size};
+    race_share(thread->arg);
     inherit_clocks(t);
     t->slot = choose_slot(t->node, t->clock);
     t->node->users[t->slot]++;
@@ -105,7 +118,7 @@ void race_thread_starts(struct thread *thread)
 void race_thread_ends(const struct thread *thread)
 {
     const struct coroutine *c = &thread->coroutine;
-    if (thread->race != NULL)
+    if (thread->race != NULL && thread->race->private_size == 0)
         race_shadow_clear(thread->race->node, c->bottom, c->size);
 }
 

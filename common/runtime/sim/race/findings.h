@@ -29,8 +29,8 @@ struct race_step {
     uint64_t call; // of a lock: how many calls of the runtime came before it
 };
 
-// A data race has two steps, the earlier one first. In a lock cycle, each step
-// asks for a lock that another step holds.
+// A data race has two steps, the earlier one first, or only the later one. In a
+// lock cycle, each step asks for a lock that another step holds.
 struct race_finding {
     size_t count; // of steps; 0: nothing was found
     struct race_step steps[RACE_STEPS_MAX];

@@ -20,11 +20,10 @@ void __tsan_init(void)
 
 // --- Plain and volatile accesses --------------------------------------------
 
-// A search runs the same program unchecked, so that case must be fast.
 #define ACCESS(name, size, action)                                             \
     void __tsan_##name(const void *data)                                       \
     {                                                                          \
-        if (race_current != NULL)                                              \
+        if (race_current != NULL && !race_is_private(race_current, data))      \
             race_access(data, size, action, RACE_FRAME);                       \
     }
 

@@ -18,7 +18,7 @@
 
 enum {
     RACE_SLOTS = 64, // of a vector clock; further threads share a slot
-    RACE_EPOCH_MAX = (1 << 30) - 1, // releases in one slot
+    RACE_EPOCH_MAX = (1 << 18) - 1, // releases in one slot
     RACE_HELD_MAX = 4,              // locks of a thread whose order is checked
     RACE_SITES_MAX = 1 << 14,       // in one run
     RACE_SHADOW_MAX = 128 << 20,    // bytes, for all nodes
@@ -51,6 +51,10 @@ struct race_thread {
     struct thread *thread;
     struct race_node *node;
     unsigned slot;
+    // Most accesses are to local variables. They are skipped until another
+    // thread has used this thread's stack, or has been given a pointer into it.
+    uintptr_t stack;
+    size_t private_size; // of that stack; 0 once it is shared
     uint32_t clock[RACE_SLOTS];
     uint32_t lineage[RACE_SLOTS]; // the same clock, by starts and joins alone
     struct race_sync *held[RACE_HELD_MAX];
@@ -70,9 +74,17 @@ static inline struct race_thread *race_checked(void)
     return race_current != NULL && !sim_is_peeking ? race_current : NULL;
 }
 
+static inline bool race_is_private(const struct race_thread *t,
+                                   const void *data)
+{
+    return (uintptr_t)data - t->stack < t->private_size;
+}
+
 // clocks.c
-extern bool race_has_hooks;       // the nodes' program has called one
-void *race_allocate(size_t size); // not zeroed, and not from a node's heap
+extern bool race_keeps_sites;      // the mode is RACE_REPORT
+extern bool race_has_hooks;        // the nodes' program has called one
+void *race_allocate(size_t size);  // not zeroed, and not from a node's heap
+void race_share(const void *data); // if it is on a stack, that is shared now
 struct race_sync *race_sync_of(struct race_node *n, const void *object);
 void race_sync_acquire(struct race_thread *t, const struct race_sync *s);
 void race_sync_release(struct race_thread *t, struct race_sync *s);

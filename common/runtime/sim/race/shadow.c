@@ -1,5 +1,9 @@
 // shadow.c - remembers the last accesses to each word of a node's memory, and
 // finds the pairs that race.
+//
+// This file takes most of the check's time. So an access is one 32-bit cell,
+// four cells are compared at once, and the places of accesses are kept only in
+// the run that makes a report.
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,32 +14,37 @@
 
 enum {
     WORD = 8,  // bytes
-    CELLS = 4, // accesses that are remembered for each word
+    CELLS = 4, // reads, and as many writes, that are remembered for each word
     PAGE_WORDS = 64,
     PAGE = PAGE_WORDS * WORD, // bytes of memory that one race_page describes
 };
 
-// One access to a word.
-struct cell {
-    uint64_t bytes : 8; // a bit for each; 0: the cell is empty
-    uint64_t slot : 8;
-    uint64_t site : 16;
-    uint64_t writes : 1;
-    uint64_t epoch : 31;
+// A cell has a bit for each byte of the word that was accessed, then the
+// thread's slot, and then its epoch. An empty cell is 0.
+enum {
+    BYTES_MASK = 0xff,
+    SLOT_SHIFT = 8,
+    SLOT_MASK = (RACE_SLOTS - 1) << SLOT_SHIFT,
+    EPOCH_SHIFT = 14,
 };
+typedef uint32_t cells __attribute__((vector_size(CELLS * sizeof(uint32_t))));
+typedef uint64_t halves __attribute__((vector_size(sizeof(cells))));
+
+enum use { USE_READ, USE_WRITE, USES };
 
 struct race_page {
     uintptr_t number;       // its address, divided by PAGE
     struct race_page *next; // in its bucket
     uint64_t used;          // a bit for each word whose cells are initialized
-    struct cell cells[PAGE_WORDS][CELLS];
+    bool may_be_stack;
+    cells words[PAGE_WORDS][USES];
+    uint16_t sites[][USES][CELLS]; // of each word, if race_keeps_sites
 };
 
 struct access {
-    struct race_thread *by;
+    const struct race_thread *by;
     enum race_action action;
     race_frame frame;
-    uint16_t site; // 0: it has not been needed yet
 };
 
 static size_t page_count; // of all nodes
@@ -60,9 +69,12 @@ static struct race_page *add_page(struct race_node *n, uintptr_t number)
 {
     if (page_count >= RACE_SHADOW_MAX / sizeof(struct race_page))
         return NULL;
-    struct race_page *page = race_allocate(sizeof *page);
+    struct race_page *page = NULL;
+    size_t sites = race_keeps_sites ? PAGE_WORDS * sizeof *page->sites : 0;
+    page = race_allocate(sizeof *page + sites);
     page->number = number;
     page->used = 0;
+    page->may_be_stack = !sim_heap_has((const void *)(number * PAGE));
     page->next = *bucket_of(n, number);
     *bucket_of(n, number) = page;
     page_count++;
@@ -125,93 +137,103 @@ void race_forget(const void *data, size_t size)
 
 // --- Accesses ---------------------------------------------------------------
 
-static uint16_t site_of(struct access *a)
+static bool any(cells matches)
 {
-    if (a->site == 0)
-        a->site = race_site_here(a->action, a->frame);
-    return a->site;
+    halves both = (halves)matches;
+    return (both[0] | both[1]) != 0;
 }
 
-static void report(struct access *a, struct cell earlier, uintptr_t word)
+static bool happens_before(uint32_t cell, const struct race_thread *t)
+{
+    return cell >> EPOCH_SHIFT <= t->clock[(cell & SLOT_MASK) >> SLOT_SHIFT];
+}
+
+// `earlier` is the site of the access that this one races with; 0: unknown.
+static void report(const struct access *a, uint16_t earlier, uintptr_t at)
 {
     struct race_finding *race = &sim_record()->races.race;
     // Each thread has its own errno, but all coroutines have it at one address.
-    bool is_errno = word / WORD == (uintptr_t)&errno / WORD;
-    if (race->count > 0 || is_errno || earlier.site == 0 || site_of(a) == 0)
+    if (race->count > 0 || at / WORD == (uintptr_t)&errno / WORD)
         return;
-    race->steps[0].site = *race_site_numbered(earlier.site);
-    race->steps[1].site = *race_site_numbered(a->site);
-    race->count = 2;
+    if (earlier != 0)
+        race->steps[race->count++].site = *race_site_numbered(earlier);
+    race->steps[race->count++].site =
+        *race_site_numbered(race_site_here(a->action, a->frame));
     race_finding_complete(race);
 }
 
-// How much is lost if a cell is overwritten.
-enum worth { WORTH_NOTHING, WORTH_ORDERED_READ, WORTH_READ, WORTH_WRITE };
-
-// Compares an access with the cells of its word, and stores it in the one that
-// is worth least.
-static void check_word(struct access *a, struct cell *cells, uintptr_t word,
-                       unsigned bytes)
+// Compares an access, whose cell is `own`, with the reads or writes of a word.
+static inline void compare(const struct access *a, const struct race_page *page,
+                           uintptr_t at, uint32_t own, enum use use)
 {
-    const struct race_thread *t = a->by;
-    bool writes = a->action != RACE_READ;
-    uint32_t epoch = t->clock[t->slot];
-    struct cell *replaced = cells;
-    enum worth least = WORTH_WRITE;
-    for (struct cell *cell = cells; cell < cells + CELLS; cell++) {
-        struct cell c = *cell;
-        bool is_own = c.slot == t->slot;
-        if (is_own && c.epoch == epoch && c.writes >= writes &&
-            (bytes & ~c.bytes) == 0)
-            return; // the cell says all that this access would
-        bool is_ordered = is_own || c.epoch <= t->clock[c.slot];
-        if (!is_ordered && (c.bytes & bytes) != 0 && (c.writes || writes))
-            report(a, c, word);
-        enum worth worth = is_ordered ? WORTH_ORDERED_READ : WORTH_READ;
-        if (c.writes)
-            worth = WORTH_WRITE;
-        // Whatever races with a covered cell also races with this access.
-        if (is_ordered && (c.bytes & ~bytes) == 0 && writes >= c.writes) {
-            *cell = (struct cell){0};
-            worth = WORTH_NOTHING;
-        }
-        if (worth < least) {
-            least = worth;
-            replaced = cell;
-        }
-    }
-    *replaced = (struct cell){.bytes = bytes & 0xff,
-                              .slot = t->slot & 0xff,
-                              .site = site_of(a),
-                              .writes = writes,
-                              .epoch = epoch & RACE_EPOCH_MAX};
+    size_t word = at % PAGE / WORD;
+    cells earlier = page->words[word][use];
+    cells overlaps = (earlier & own & BYTES_MASK) != 0;
+    cells is_foreign = ((earlier ^ own) & SLOT_MASK) != 0;
+    if (!any(overlaps & is_foreign))
+        return;
+    for (size_t i = 0; i < CELLS; i++)
+        if (overlaps[i] && !happens_before(earlier[i], a->by))
+            report(a, race_keeps_sites ? page->sites[word][use][i] : 0, at);
 }
 
-static void check_bytes(struct access *a, uintptr_t from, uintptr_t to)
+// A cell is not needed if the new access comes after it and covers its bytes:
+// whatever races with that cell also races with the new one. Without such a
+// cell, one is picked that varies, so that no access is always forgotten.
+static inline size_t choose_cell(const cells *all, uint32_t own,
+                                 const struct race_thread *t)
 {
-    struct race_page *page = NULL;
+    for (size_t i = 0; i < CELLS; i++) {
+        uint32_t cell = (*all)[i];
+        if ((cell & ~own & BYTES_MASK) == 0 && happens_before(cell, t))
+            return i;
+    }
+    return ((own >> EPOCH_SHIFT) + t->slot) % CELLS;
+}
+
+// The `count` bytes at `at` are within one word.
+static inline __attribute__((always_inline)) void
+check_word(const struct access *a, uintptr_t at, size_t count)
+{
+    const struct race_thread *t = a->by;
+    struct race_page *page = find_page(t->node, at / PAGE);
+    if (page == NULL && (page = add_page(t->node, at / PAGE)) == NULL)
+        return;
+    size_t word = at % PAGE / WORD;
+    cells *seen = page->words[word];
+    if ((page->used >> word & 1) == 0) {
+        if (page->used == 0 && page->may_be_stack)
+            race_share((const void *)at);
+        page->used |= UINT64_C(1) << word;
+        seen[USE_READ] = seen[USE_WRITE] = (cells){0};
+    }
+    uint32_t own = t->clock[t->slot] << EPOCH_SHIFT | t->slot << SLOT_SHIFT |
+                   ((1U << count) - 1) << at % WORD;
+    enum use use = a->action == RACE_READ ? USE_READ : USE_WRITE;
+    if (any((seen[use] == own) | (seen[USE_WRITE] == own)))
+        return; // the thread has done this already, and released nothing since
+    compare(a, page, at, own, USE_WRITE);
+    if (use == USE_WRITE)
+        compare(a, page, at, own, USE_READ);
+    size_t cell = choose_cell(&seen[use], own, t);
+    seen[use][cell] = own;
+    if (race_keeps_sites)
+        page->sites[word][use][cell] = race_site_here(a->action, a->frame);
+}
+
+static void check_bytes(const struct access *a, uintptr_t from, uintptr_t to)
+{
     while (from < to) {
-        if (page == NULL || page->number != from / PAGE)
-            page = find_page(a->by->node, from / PAGE);
-        if (page == NULL)
-            page = add_page(a->by->node, from / PAGE);
-        if (page == NULL)
-            return;
-        uintptr_t index = from % PAGE / WORD;
-        if ((page->used >> index & 1) == 0)
-            memset(page->cells[index], 0, sizeof page->cells[index]);
-        page->used |= UINT64_C(1) << index;
         uintptr_t next_word = from / WORD * WORD + WORD;
-        uintptr_t count = (next_word < to ? next_word : to) - from;
-        check_word(a, page->cells[index], from,
-                   ((1U << count) - 1) << from % WORD);
+        check_word(a, from, (next_word < to ? next_word : to) - from);
         from = next_word;
     }
 }
 
 // Checks only those words of the page that other accesses have touched.
-static void check_used_words(struct access *a, const struct race_page *page,
-                             uintptr_t from, uintptr_t to)
+static void check_used_words(const struct access *a,
+                             const struct race_page *page, uintptr_t from,
+                             uintptr_t to)
 {
     uint64_t words = page->used & words_in(page, from, to);
     for (; words != 0; words &= words - 1) {
@@ -223,7 +245,8 @@ static void check_used_words(struct access *a, const struct race_page *page,
 }
 
 // A copy of a megabyte would otherwise need four megabytes of shadow.
-static void check_long_access(struct access *a, uintptr_t from, uintptr_t to)
+static void check_long_access(const struct access *a, uintptr_t from,
+                              uintptr_t to)
 {
     check_bytes(a, from, from + RACE_RANGE_MAX);
     from += RACE_RANGE_MAX;
@@ -240,9 +263,11 @@ void race_access(const void *data, size_t size, enum race_action action,
 {
     struct access a = {.by = race_checked(), .action = action, .frame = frame};
     uintptr_t from = (uintptr_t)data;
-    if (a.by == NULL)
+    if (a.by == NULL || size == 0 || race_is_private(a.by, data))
         return;
-    if (size <= RACE_RANGE_MAX)
+    if (size <= WORD - from % WORD)
+        check_word(&a, from, size);
+    else if (size <= RACE_RANGE_MAX)
         check_bytes(&a, from, from + size);
     else
         check_long_access(&a, from, from + size);

@@ -38,6 +38,7 @@ void simulate(void (*body)(void *function), char *function, uint64_t seed)
     unlink(nodes); // a run appends to it
     s.test = &test;
     s.nodes = nodes;
+    s.races = RACE_DETECT;
     seeds_run(&s, seed, &t, NULL, NULL);
     struct race_report races = races_report(&s, seed, false);
     last_run.noted = races.finding;
