@@ -163,6 +163,7 @@ def test_a_target_honors_its_variables(target, tmp_path):
 def test_tsan_gives_simulated_labs_only_to_the_simulators_race_check(tmp_path):
     def programs(*settings):
         done = make("-n", "tsan", "LAB=0", f"BUILD={tmp_path}", *settings)
+        assert not re.search(r"with-tsan \w+=", done.stdout)  # it needs a program
         command = re.findall(r"/run-tests -j .*", done.stdout)[-1]
         return re.findall(r"(\w+)/tests/lab0-echo/(\S+)", command)
 
