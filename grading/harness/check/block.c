@@ -441,8 +441,8 @@ static void add_rule(struct screen *s, const struct block *b)
 
 static char *cost_of_tool(enum finding finding)
 {
-    if (finding_is_warning(finding))
-        return xstrdup("no points; this warning fails no test");
+    if (finding == FINDING_LOCK_CYCLE)
+        return xstrdup("no points, unless a run deadlocks");
     if (finding_price(finding, STEP_MEMORY) == PRICE_FREE)
         return xstrdup("no points, unless it makes a test fail");
     return xstrdup("its part's cheapest test, once, if `make points` finds it");

@@ -15,7 +15,7 @@
 
 enum {
     SEEDS_CHECKED = 10,   // of a test's published ones
-    FAILURES_CHECKED = 5, // a hanging test may be slow, and most fail alike
+    FAILURES_CHECKED = 5, // simulated ones, which are slow if they hang
 };
 
 // A part keeps one finding of each kind. They are shown in this order.
@@ -64,15 +64,17 @@ static void set_own_options(struct job *job, bool finds_leaks)
 
 // --- Findings ----------------------------------------------------------------
 
-static enum kind kind_of(enum finding finding, enum purpose purpose)
+// Memory is not measured in the checked build. So a test that leaks there, and
+// fails otherwise, may have exceeded a limit of memory.
+static enum kind kind_of(enum finding finding, const struct job *job)
 {
     if (finding == FINDING_LEAK)
-        return KIND_LEAK;
+        return job->test->failed > 0 ? KIND_MEMORY : KIND_LEAK;
     if (finding == FINDING_LOCK_CYCLE)
         return KIND_CYCLE;
     if (finding == FINDING_DATA_RACE || finding == FINDING_DEADLOCK)
         return KIND_RACE;
-    return purpose == PURPOSE_SEED ? KIND_SEED : KIND_MEMORY;
+    return job->purpose == PURPOSE_SEED ? KIND_SEED : KIND_MEMORY;
 }
 
 static struct test *find_finding(const struct run *run, const struct test *test,
@@ -115,7 +117,7 @@ static struct test *add_finding(struct run *run, const struct job *job,
                                 enum finding finding, const char *report)
 {
     const struct test *test = job->test;
-    enum kind kind = kind_of(finding, job->purpose);
+    enum kind kind = kind_of(finding, job);
     if (!is_news(run, test, job->seed, kind))
         return NULL;
     struct test *found = find_finding(run, test, kind);
@@ -131,7 +133,7 @@ static struct test *add_finding(struct run *run, const struct job *job,
         .is_sanitized = kind == KIND_MEMORY || kind == KIND_LEAK,
         .started = 1,
         .ended = 1,
-        .failed = !finding_is_warning(finding),
+        .failed = kind < KIND_CYCLE,
         .finding = finding,
         .rank = test->about.rank,
         .seed = job->seed,
@@ -152,7 +154,7 @@ const struct test *checks_first_warning(const struct run *run)
     const struct test *first = NULL;
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
-        if (!finding_is_warning(test->finding))
+        if (test->found_in == NULL || test->failed > 0)
             continue;
         if (first == NULL || test->found_kind < first->found_kind ||
             (test->found_kind == first->found_kind &&
@@ -189,7 +191,8 @@ static bool needs_memory_check(const struct run *run, const struct test *test)
     if (!can_check_memory(run, test) || !test_has_ended(test))
         return false;
     if (test->failed > 0)
-        return run->failures_checked < FAILURES_CHECKED;
+        return test->world == TEST_UNIT ||
+               run->failures_checked < FAILURES_CHECKED;
     return is_scripted(test) || setting("T") != NULL;
 }
 
@@ -207,12 +210,18 @@ static bool needs_seed(const struct run *run, const struct test *test)
            is_news(run, test, next, KIND_SEED);
 }
 
+// Whether the run is likely to explain a failure.
+static bool is_urgent(const struct run *run, const struct test *test)
+{
+    return test->memory == MEMORY_NEEDS_REPORT ||
+           (test->failed > 0 && needs_memory_check(run, test));
+}
+
 bool checks_may_precede(const struct run *run, const struct test *failure)
 {
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
-        bool is_open = test->memory == MEMORY_RUNNING ||
-                       test->memory == MEMORY_NEEDS_REPORT;
+        bool is_open = test->memory == MEMORY_RUNNING || is_urgent(run, test);
         if (is_open &&
             order_by_part(test->about.part, failure->about.part) <= 0)
             return true;
@@ -250,10 +259,12 @@ static struct job *memory_job(struct run *run, struct test *test)
     run->time_scale = time_scale;
     job->purpose = reports ? PURPOSE_REPORT : PURPOSE_MEMORY;
     job->program = job->own_program = checked_program(run, test->program);
-    set_own_options(job, is_news(run, test, seed, KIND_LEAK));
+    set_own_options(job, reports || test->failed > 0 ||
+                             is_news(run, test, seed, KIND_LEAK));
     if (!reports)
         job_set(job, xstrdup("UNIT_FAILED="));
-    run->failures_checked += !reports && test->failed > 0;
+    if (!reports && test->failed > 0 && test->world == TEST_SIMULATED)
+        run->failures_checked++;
     test->memory = MEMORY_RUNNING;
     return job;
 }
@@ -272,12 +283,12 @@ struct job *checks_next(struct run *run, bool urgent)
         return NULL;
     const struct test *failure = order_first_failure(run);
     const struct test *suspect = failure != NULL ? checked_form(failure) : NULL;
-    for (size_t i = 0; i < run->test_count; i++) {
-        struct test *test = run->tests[i];
-        if (test->memory == MEMORY_NEEDS_REPORT ||
-            (test == suspect && can_check_memory(run, test)))
-            return memory_job(run, test);
-    }
+    for (size_t i = 0; i < run->test_count; i++)
+        if (run->tests[i] == suspect && can_check_memory(run, suspect))
+            return memory_job(run, run->tests[i]);
+    for (size_t i = 0; i < run->test_count; i++)
+        if (is_urgent(run, run->tests[i]))
+            return memory_job(run, run->tests[i]);
     for (size_t i = 0; i < run->test_count && !urgent; i++) {
         if (needs_memory_check(run, run->tests[i]))
             return memory_job(run, run->tests[i]);
@@ -324,7 +335,7 @@ static struct test *take_memory_run(struct run *run, const struct job *job,
             finding != FINDING_UNWRITTEN && test->failed == 0;
     } else if (!is_memory_finding(test, finding)) {
         test->memory = MEMORY_CLEAN;
-    } else if (is_news(run, test, job->seed, kind_of(finding, job->purpose))) {
+    } else if (is_news(run, test, job->seed, kind_of(finding, job))) {
         test->memory = MEMORY_NEEDS_REPORT;
         test->memory_finding = finding;
         test->memory_output = xstrdup(job->output);

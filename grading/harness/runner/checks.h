@@ -46,8 +46,8 @@ void checks_set_graded_options(struct job *job);
 // Adds what the race check needs to a job of a simulated test.
 void checks_set_race_options(const struct run *run, struct job *job);
 
-// Returns a job that is due, or NULL. `urgent`: only one that may explain the
-// most basic failure.
+// Returns a job that is due, or NULL. `urgent`: only one that may explain a
+// failure.
 struct job *checks_next(struct run *run, bool urgent);
 
 // Takes in the result of any job of a test, before judge_test does. Returns a

@@ -7,7 +7,7 @@
 enum {
     SHORT_RUN_MS = 1000, // such a run needs only its last screen
     AWAIT_MS = 3000, // the longest that a failure waits for more basic tests
-    CHECK_MS = 5000, // the same, for its run in the checked build
+    CHECK_MS = 5000, // the same for the memory check, beyond its own run there
 };
 
 void early_begin(struct run *run)
@@ -29,7 +29,8 @@ static void tell_failure(struct run *run, const struct test *failure)
     if (!run->is_listed || build_is_running(run))
         return;
     if (e->checked_until_ms == 0)
-        e->checked_until_ms = clock_now_ms() + CHECK_MS;
+        e->checked_until_ms =
+            clock_now_ms() + CHECK_MS + RULE_SLOWER * failure->took_ms;
     if (checks_may_precede(run, failure) &&
         clock_now_ms() < e->checked_until_ms)
         return;

@@ -117,7 +117,7 @@ static const char *result_word(const struct test *test)
 {
     if (test->to_do != NULL)
         return "to do";
-    if (finding_is_warning(test->finding))
+    if (test->found_in != NULL && test->failed == 0)
         return "warning";
     return test->failed > 0 ? "FAILED" : "ok";
 }
@@ -378,12 +378,13 @@ static void print_details(const struct run *run)
                run->not_run, run->not_run > 1 ? "s" : "");
     bool has_points = sum_parts(stdout, run, show_is_quiet());
     if (has_points)
-        printf(
-            "not checked: %s%s%spublished seeds%s; `make points` grades all\n",
-            has_simulated(run) ? "" : "searches, races, ",
-            run->checked != NULL ? "" : "memory errors, ",
-            run->checked != NULL && has_simulated(run) ? "most " : "",
-            has_doubted_failure(run) ? ", repeats of failures" : "");
+        printf("not checked: %s%s%s%spublished seeds%s; `make points` grades "
+               "all\n",
+               has_simulated(run) ? "" : "searches, ",
+               run->checked != NULL && has_simulated(run) ? "" : "races, ",
+               run->checked != NULL ? "" : "memory errors, ",
+               run->checked != NULL && has_simulated(run) ? "most " : "",
+               has_doubted_failure(run) ? ", repeats of failures" : "");
     if (run->checked != NULL && run->sanitizer_fails)
         printf(
             "not checked: some memory errors, since AddressSanitizer gave no "

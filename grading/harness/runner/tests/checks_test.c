@@ -89,6 +89,15 @@ START_TEST(a_leak_is_a_warning)
 }
 END_TEST
 
+START_TEST(a_leak_may_explain_its_own_test)
+{
+    ck_assert_int_eq(run_on_terminal("FAILS='nodes sim: crowd' LEAKS='checked "
+                                     "nodes sim: crowd' " CHECKING),
+                     1);
+    assert_said(text, "the mistake in checked nodes sim: crowd");
+}
+END_TEST
+
 START_TEST(a_race_fails_once_in_its_most_basic_test)
 {
     ck_assert_int_eq(
@@ -139,6 +148,8 @@ int main(int argc, char **argv)
          an_unexplained_crash_offers_valgrind, 0},
         {"runner", "a leak is shown, but fails nothing", a_leak_is_a_warning,
          0},
+        {"runner", "a leak is shown in place of its own test's failure",
+         a_leak_may_explain_its_own_test, 0},
         {"runner", "a race fails once, in its most basic test",
          a_race_fails_once_in_its_most_basic_test, 0},
         {"runner", "a test with generated faults runs a few published seeds",
