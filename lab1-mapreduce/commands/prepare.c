@@ -50,9 +50,9 @@ static char *find_sizes(const struct options *o, uint64_t *sizes)
     return NULL;
 }
 
-static char *cut_input(const struct options *o, struct split *split)
+static char *cut_input(const struct options *o, uint64_t *sizes,
+                       struct split *split)
 {
-    uint64_t *sizes = xcalloc(o->beside.file_count + 1, sizeof sizes[0]);
     char *why = find_sizes(o, sizes);
     if (why == NULL) {
         size_t wrong = 0;
@@ -61,7 +61,6 @@ static char *cut_input(const struct options *o, struct split *split)
         if (err != ERR_OK)
             why = cannot_read(o->beside.files[wrong], err);
     }
-    free(sizes);
     return why;
 }
 
@@ -72,24 +71,42 @@ char *prepare(const struct options *o, struct prepared *out)
         .spec.reduces = (uint32_t)o->reduces,
         .spec.split = &out->split,
         .spec.output = &out->output,
+        .options = o,
+        .sizes = xcalloc(o->beside.file_count + 1, sizeof out->sizes[0]),
     };
     char *why = prepare_app(o, &out->spec.app);
     if (why == NULL)
-        why = cut_input(o, &out->split);
+        why = cut_input(o, out->sizes, &out->split);
     if (why == NULL)
         why = output_make(o->out, &out->output);
-    if (why != NULL)
+    if (why != NULL) {
         split_release(&out->split);
+        free(out->sizes);
+    }
     return why;
+}
+
+// A map task reads only its pieces, so it cannot notice that a file has grown.
+// A file that is gone does no harm here: all map tasks have read it.
+static char *check_sizes(const struct prepared *p)
+{
+    for (size_t i = 0; i < p->options->beside.file_count; i++) {
+        const char *file = p->options->beside.files[i];
+        uint64_t size = 0;
+        if (input_size(file, &size) == ERR_OK && size != p->sizes[i])
+            return input_changed(file);
+    }
+    return NULL;
 }
 
 char *prepared_end(struct prepared *p, bool keep)
 {
-    char *why = NULL;
-    if (keep)
-        why = output_keep(&p->output);
+    char *why = keep ? check_sizes(p) : NULL;
+    if (keep && why == NULL)
+        why = output_keep(&p->output, p->spec.reduces);
     else
         output_drop(&p->output, p->spec.reduces);
     split_release(&p->split);
+    free(p->sizes);
     return why;
 }

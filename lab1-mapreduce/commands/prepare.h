@@ -12,6 +12,8 @@ struct prepared {
     struct master_spec spec;
     struct split split;
     struct output output;
+    const struct options *options; // borrowed
+    uint64_t *sizes;               // of the input files, when the job began
 };
 
 // Finds the application, splits the input and creates the output directory.
@@ -19,6 +21,7 @@ struct prepared {
 char *prepare(const struct options *o, struct prepared *out);
 
 // Keeps or removes the job's output. Returns NULL, or an error text (owned).
+// If an input file has changed its size, the output is removed despite `keep`.
 char *prepared_end(struct prepared *p, bool keep);
 
 // Finds *app and checks its argument. Returns NULL, or an error text (owned).

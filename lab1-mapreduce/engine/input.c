@@ -66,6 +66,11 @@ static int read_fully(int fd, uint64_t offset, size_t size, unsigned char *to)
     return ERR_OK;
 }
 
+char *input_changed(const char *path)
+{
+    return xasprintf("input file %s has changed since the job began", path);
+}
+
 int input_size(const char *path, uint64_t *size)
 {
     int fd;

@@ -20,6 +20,9 @@ enum {
 // ERR_NOT_FOUND, ERR_DENIED, or ERR_PROTO for a folder, a pipe or the like.
 int input_size(const char *path, uint64_t *size);
 
+// The error message for an input file that has changed during a job. Owned.
+char *input_changed(const char *path);
+
 // Where the line ends that holds the byte at `offset`: the offset behind its
 // newline, or the end of the file. ERR_PROTO if the file is too short.
 int input_line_end(const char *path, uint64_t offset, uint64_t *end);

@@ -5,7 +5,9 @@
 #include "lab1-mapreduce/engine/output.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/xattr.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
@@ -13,6 +15,10 @@
 #include "common/runtime/folder.h"
 #include "common/runtime/log.h"
 #include "common/runtime/random.h"
+
+enum { COUNT_TEXT_MAX = 16 }; // bytes of a count in decimal
+
+static const char PARTS_ATTRIBUTE[] = "user.mr.parts";
 
 char *output_part(const char *out, uint32_t reduce)
 {
@@ -125,8 +131,25 @@ static int remove_temporary(const struct output *out)
     return err;
 }
 
-char *output_keep(struct output *out)
+// A failure is ignored: the output is complete without the count.
+static void record_part_count(const char *out, uint32_t count)
 {
+    char text[COUNT_TEXT_MAX];
+    int size = snprintf(text, sizeof text, "%" PRIu32, count);
+    setxattr(out, PARTS_ATTRIBUTE, text, (size_t)size, 0);
+}
+
+uint32_t output_part_count(const char *out)
+{
+    char text[COUNT_TEXT_MAX] = "";
+    if (getxattr(out, PARTS_ATTRIBUTE, text, sizeof text - 1) < 0)
+        return 0;
+    return (uint32_t)strtoul(text, NULL, 10);
+}
+
+char *output_keep(struct output *out, uint32_t reduces)
+{
+    record_part_count(out->path, reduces);
     char *why = NULL;
     int err = remove_temporary(out);
     if (err != ERR_OK)

@@ -25,8 +25,14 @@ struct output {
 // together, the one that creates OUT/_temporary owns OUT.
 char *output_make(const char *path, struct output *out);
 
-// The job is done: removes the temporary files. NULL, or why not.
-char *output_keep(struct output *out);
+// The job is done: records that it has `reduces` parts, and removes the
+// temporary files. NULL, or why not.
+char *output_keep(struct output *out, uint32_t reduces);
+
+// The number of parts that output_keep has recorded; 0 if it is unknown. It is
+// an extended attribute of OUT, so that OUT holds only the parts. Some file
+// systems have no such attributes, and a plain copy loses them.
+uint32_t output_part_count(const char *out);
 
 // The job has failed: removes all that it wrote, up to `reduces` parts.
 void output_drop(struct output *out, uint32_t reduces);
@@ -41,7 +47,8 @@ char *output_draft(const char *temporary, const char *what, uint32_t task,
                    const char *label);
 
 // Writes the lines of all parts in OUT to stdout, in the order of their keys.
-// NULL, or why not (owned). A part is missing if a later one exists.
+// NULL, or why not (owned). A part is missing if a later one exists, or if
+// output_part_count includes it.
 char *output_merge(const char *out);
 
 #endif

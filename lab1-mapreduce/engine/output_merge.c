@@ -76,6 +76,7 @@ static bool has_later_part(const char *out, size_t after)
 // Opens part after part until there is none.
 static char *open_parts(const char *out, struct parts *parts)
 {
+    uint32_t recorded = output_part_count(out);
     for (;;) { // ends: part numbers have five digits
         size_t i = parts->count;
         char *path = output_part(out, (uint32_t)i);
@@ -89,7 +90,8 @@ static char *open_parts(const char *out, struct parts *parts)
             parts->count++;
         }
         free(path);
-        if (err == ERR_NOT_FOUND && i > 0 && !has_later_part(out, i))
+        if (err == ERR_NOT_FOUND && i > 0 && i >= recorded &&
+            !has_later_part(out, i))
             return NULL;
         if (err != ERR_OK)
             return cannot_read(out, i, err);

@@ -191,7 +191,7 @@ static char *write_all(const struct mr_app *app, const struct pair_list *list,
     for (uint32_t i = 0; i < list->reduces && why == NULL; i++)
         why = write_part(app, list, i, &at, &out);
     if (why == NULL)
-        return output_keep(&out);
+        return output_keep(&out, list->reduces);
     output_drop(&out, list->reduces);
     return why;
 }

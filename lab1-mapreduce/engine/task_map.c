@@ -191,7 +191,7 @@ static char *cannot_read(const char *file, int err)
         return xasprintf("input file %s: a line is longer than %d bytes", file,
                          INPUT_LINE_MAX);
     if (err == ERR_PROTO)
-        return xasprintf("input file %s has changed since the job began", file);
+        return input_changed(file);
     return xasprintf("cannot read input file %s: %s", file, err_text(err));
 }
 

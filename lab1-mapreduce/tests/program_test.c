@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
@@ -251,6 +252,18 @@ START_TEST(missing_socket_is_reported)
 }
 END_TEST
 
+START_TEST(grown_input_fails_the_job)
+{
+    pid_t master = begin_with_master();
+    write_text("f0", "three four five");
+    ck_assert_int_eq(system("mr worker --cluster c --name ann"), 0);
+    ck_assert_int_eq(shell_wait(master), FAILED);
+    ck_assert_int_eq(
+        system("grep -q 'f0 has changed since the job began' stderr"), 0);
+    ck_assert(!is_there("a"));
+}
+END_TEST
+
 START_TEST(two_masters_cannot_share_a_name)
 {
     pid_t master = begin_with_master();
@@ -432,6 +445,21 @@ START_TEST(missing_part_is_reported)
 }
 END_TEST
 
+START_TEST(missing_last_part_is_reported)
+{
+    shell_begin("mr");
+    write_text("f0", "one");
+    ck_assert_int_eq(shell_run("mr local --app wc --out a f0 >&2"), 0);
+    // Like the output of an earlier release, the copy has no count of parts.
+    ck_assert_int_eq(shell_run("mkdir b && cp a/* b && mr merge b"), 0);
+    expect_file("stdout", "one\t1\n");
+    if (setxattr("b", "user.test", "", 0, 0) != 0)
+        return; // this file system cannot record the count
+    ck_assert_int_eq(shell_run("rm a/part-00007 && mr merge a"), FAILED);
+    shell_expect_complaint("cannot read a/part-00007: not found");
+}
+END_TEST
+
 struct rival {
     struct output output;
     char *why; // of its refusal
@@ -588,6 +616,8 @@ int main(int argc, char **argv)
         {"II", "two masters cannot share a name",
          two_masters_cannot_share_a_name, 20},
         {"II", "a missing socket is reported", missing_socket_is_reported, 20},
+        {"II", "an input file that grows fails the job",
+         grown_input_fails_the_job, 20},
         {"II", "bad usage is reported", bad_usage_is_reported, 0},
         {"II", "a bad application is reported", bad_application_is_reported, 0},
         {"II", "bad input is reported", bad_input_is_reported, 0},
@@ -599,6 +629,8 @@ int main(int argc, char **argv)
         {"II", "a full disk is reported", full_disk_is_reported, 20},
         {"II", "lost output is reported", lost_output_is_reported, 0},
         {"II", "mr merge reports a missing part", missing_part_is_reported, 0},
+        {"II", "mr merge reports a missing last part",
+         missing_last_part_is_reported, 0},
         {"II", "a refused job leaves the running one alone",
          refused_job_leaves_the_other_alone, 30},
         {"II", "a missing cluster or master is reported",
