@@ -1,11 +1,15 @@
 #include "lab4-shardkv/playground/place.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 #include "common/runtime/folder.h"
 #include "common/runtime/log.h"
+// STAFF BEGIN
+#include "lab3-paxos/raft/guard_disk.h"
+// STAFF END
 #include "lab4-shardkv/commands/options.h"
 #include "lab4-shardkv/playground/table.h"
 
@@ -72,6 +76,40 @@ char *place_log(const struct place *p, const char *server)
 {
     return xasprintf("%s/%s.log", p->folder, server);
 }
+
+char place_letter(size_t group)
+{
+    return group == 0 ? 'm' : (char)('a' + (int)group - 1);
+}
+
+// STAFF BEGIN
+bool place_ran_before(const struct options *o, char letter, size_t count)
+{
+    bool ran = false;
+    for (size_t i = 1; i <= count && o->disk != NULL && !ran; i++) {
+        char *disk = xasprintf("%s/%c%zu", o->disk, letter, i);
+        ran = guard_disk_has_log(disk);
+        free(disk);
+    }
+    return ran;
+}
+
+// The masters' log assigns shards to all groups that ran before, so the keys of
+// a group that is left out would be unreachable.
+char *place_check_groups(const struct options *o)
+{
+    bool is_empty = false;
+    if (o->disk == NULL || folder_is_empty(o->disk, &is_empty) != ERR_OK)
+        return NULL; // it is new, or the servers say why they cannot use it
+    for (size_t group = TABLE_GROUPS_MAX; group > o->groups; group--)
+        if (place_ran_before(o, place_letter(group), PLAYGROUND_REPLICAS_MAX))
+            return xasprintf("--disk %s was written with `--groups %zu`, not "
+                             "with `--groups %" PRIu64 "`; start at least %zu "
+                             "groups, or use another --disk",
+                             o->disk, group, o->groups, group);
+    return NULL;
+}
+// STAFF END
 
 static void remove_known(const struct place *p, const struct table *t)
 {

@@ -6,7 +6,9 @@
 #define LAB4_PLACE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
+struct options;
 struct table;
 
 struct place {
@@ -22,6 +24,18 @@ int place_claim(struct place *p, const char *wanted);
 
 // The log of a server. Owned.
 char *place_log(const struct place *p, const char *server);
+
+// The first letter of the names of a group's servers, and so of their files.
+// Group 0 is the masters.
+char place_letter(size_t group);
+
+// STAFF BEGIN
+// Whether an earlier playground has left a log of one of these servers.
+bool place_ran_before(const struct options *o, char letter, size_t count);
+
+// NULL, or a refusal (owned) if --disk holds more groups than --groups.
+char *place_check_groups(const struct options *o);
+// STAFF END
 
 // Removes the files that the servers of the table have made there, and frees
 // what is inside. Does nothing if no directory is claimed.

@@ -16,7 +16,6 @@
 #include "common/runtime/random.h"
 #include "common/runtime/thread.h"
 // STAFF BEGIN
-#include "lab3-paxos/raft/guard_disk.h"
 #include "lab3-paxos/raft/raft_engine.h"
 // STAFF END
 #include "lab4-shardkv/clerk.h"
@@ -70,20 +69,6 @@ static char *names_of(char letter, size_t count)
     return names;
 }
 
-// STAFF BEGIN
-// Whether an earlier playground has left a log of one of these servers.
-static bool ran_before(const struct options *o, char letter, size_t count)
-{
-    bool ran = false;
-    for (size_t i = 1; i <= count && o->disk != NULL && !ran; i++) {
-        char *disk = xasprintf("%s/%c%zu", o->disk, letter, i);
-        ran = guard_disk_has_log(disk);
-        free(disk);
-    }
-    return ran;
-}
-// STAFF END
-
 // Starts a server; `words` are its command, up to NULL.
 static int start_child(struct playground *p, const char *name, size_t group,
                        const char *const *words)
@@ -120,7 +105,7 @@ static int start_child(struct playground *p, const char *name, size_t group,
 static int start_group(struct playground *p, size_t group)
 {
     size_t count = group == 0 ? MASTERS : (size_t)p->options->replicas;
-    char letter = group == 0 ? 'm' : (char)('a' + (int)group - 1);
+    char letter = place_letter(group);
     char *peers = names_of(letter, count);
     char *gid = xasprintf("%zu", group);
     char *shards = xasprintf("%" PRIu64, p->options->shards);
@@ -128,7 +113,7 @@ static int start_group(struct playground *p, size_t group)
     const char *const server[] = {"shardkvd", "--gid", gid,
                                   "--peers",  peers,   NULL};
     // STAFF BEGIN
-    p->restarts = ran_before(p->options, letter, count);
+    p->restarts = place_ran_before(p->options, letter, count);
     // STAFF END
     int err = ERR_OK;
     for (size_t i = 1; i <= count && err == ERR_OK; i++) {
@@ -308,6 +293,8 @@ int command_cluster(const struct arguments *arguments)
     const struct options *o = options_of(arguments);
     struct engine_spec log = {0};
     char *wrong = raft_engine_options(o->log, o->disk, o->start, &log);
+    if (wrong == NULL)
+        wrong = place_check_groups(o);
     if (wrong != NULL)
         return program_complain(&lab4_program, EXIT_USAGE, wrong);
     if (log.disk != NULL)

@@ -231,6 +231,22 @@ START_TEST(the_playground_survives_a_lost_disk)
 }
 END_TEST
 
+// A playground that starts anyway ends when it prints its first line.
+START_TEST(the_playground_needs_all_its_groups)
+{
+    expect("mkdir d; start b2 shardkvd --gid 2 --peers b2 --log raft "
+           "--disk d/b2\n"
+           "crash $!\n"
+           "lab4 cluster --cluster play --tick $PERCENT --groups 1 --log raft "
+           "--disk d 2>said >/dev/full; echo $?\n"
+           "grep -o 'lab4: [^;]*' said; ls d\n",
+           "2\n"
+           "lab4: --disk d was written with `--groups 2`, not with `--groups "
+           "1`\n"
+           "b2\n");
+}
+END_TEST
+
 START_TEST(a_disk_keeps_its_group_alive)
 {
     expect("raft='shardkvd --gid 1 --peers a1,a2,a3 --log raft'\n"
@@ -275,14 +291,16 @@ int main(int argc, char **argv)
         {"4b", "a wrong disk is refused", a_wrong_disk_is_refused, LIMIT_S},
         {"4b", "lab4 cluster survives a lost disk",
          the_playground_survives_a_lost_disk, LIMIT_S},
+        {"4b", "lab4 cluster needs all groups of its disks",
+         the_playground_needs_all_its_groups, LIMIT_S},
         {"4b", "a disk keeps its group alive", a_disk_keeps_its_group_alive,
          LIMIT_S},
         // STAFF END
     };
     size_t count = sizeof tests / sizeof tests[0];
     // STAFF BEGIN
-    if (form_is_open()) // the last three tests need the guided server
-        count -= 3;
+    if (form_is_open()) // the last four tests need the guided server
+        count -= 4;
     // STAFF END
     return unit_main(argc, argv, "lab4 restart", tests, count);
 }
