@@ -10,6 +10,7 @@
 #include "common/rpc/counters.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
+#include "common/runtime/hint.h"
 #include "common/runtime/random.h"
 #include "grading/harness/check/unit.h"
 
@@ -79,7 +80,8 @@ START_TEST(a_page_of_version_8_has_no_lines)
     count_page_close(page);
     struct stat file;
     ck_assert_int_eq(stat(path, &file), 0);
-    ck_assert_int_eq(truncate(path, file.st_size - (off_t)sizeof ring), 0);
+    off_t newer = sizeof ring + sizeof(struct hint_table);
+    ck_assert_int_eq(truncate(path, file.st_size - newer), 0);
     ck_assert_int_eq(count_page_view(path, true, &page), ERR_OK);
     ck_assert_uint_eq(count_prints(page)->size, 0);
     count_page_close(page);
