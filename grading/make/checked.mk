@@ -14,7 +14,8 @@ $(call checked,$(judges)): $(LIB)/$(helpers).list $(harness) $(checked_check) $(
 $(call checked,$(filter-out $(judges),$(real))): $(LIB)/$(helpers)-unit.list $(checked_tested) $(checked_check)
 $(call checked,$(filter-out $(judges),$(simulated))): $(LIB)/$(helpers).list $(checked_tested) $(checked_check) $(harness)
 
-$(call checked,$(real)): $(LINKED)/checked/tests/$(name)/%: $(OUT)/$(FOLDER)/tests/%.o $(LIB)/posix-checked.list
+$(call checked,$(real)): $(LINKED)/checked/tests/$(name)/%: $(OUT)/$(FOLDER)/tests/%.o \
+    $(LIB)/posix-checked.list | $(LINKED)/checked/bin
 	$(LINK)
 $(call checked,$(simulated)): $(LINKED)/checked/tests/$(name)/%-sim: $(OUT)/$(FOLDER)/tests/%.o \
     $(LIB)/sim-checked.list | $(CHECKED_NODES)

@@ -104,7 +104,7 @@ ASAN_MISSES := not checked: data races, and searches with faults; `make test` ru
 UNDER_TSAN         = VARIANT=tsan WITHOUT='$(WITHOUT) $$(LINKED)/tests/lab%-sim'
 TSAN_LEAVES_OUT   := ThreadSanitizer sees no races in simulated labs, so these run only with SIM=1
 TSAN_IS_REPLACED  := with SIM=1, the simulator looks for races itself, as it does in `make test`
-RACE_CHECK_MISSES := not checked: races in searches, unit tests and prebuilt labs
+RACE_CHECK_MISSES := not checked: races in searches, unit tests and earlier labs
 
 # The tests of grading/ run only if T picks them: many set time limits of their own,
 # and those of the checker take too long.
