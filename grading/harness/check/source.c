@@ -249,6 +249,12 @@ static void print_recent(FILE *out, int indent, const struct source_stack *s)
 void source_print_short(FILE *out, int indent, const struct source_stack *s,
                         bool quotes)
 {
+    source_print_callers(out, indent, s, 1, quotes);
+}
+
+void source_print_callers(FILE *out, int indent, const struct source_stack *s,
+                          int callers, bool quotes)
+{
     if (s->has_crashed && !s->is_students && s->count > 0)
         fprintf(
             out,
@@ -260,7 +266,7 @@ void source_print_short(FILE *out, int indent, const struct source_stack *s,
         print_place(out, indent, "", &s->frames[s->first], "");
         if (quotes)
             source_quote(out, indent, &s->frames[s->first], 0);
-        print_callers(out, indent, s, 1, quotes && s->is_students);
+        print_callers(out, indent, s, callers, quotes && s->is_students);
     } else if (s->count > 0) {
         print_place(out, indent, "in ", &s->frames[0], "");
     }

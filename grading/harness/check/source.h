@@ -62,6 +62,9 @@ void source_print(FILE *out, int indent, const struct source_stack *s,
 // The same, with no lines around the marked one, and only one caller.
 void source_print_short(FILE *out, int indent, const struct source_stack *s,
                         bool quotes);
+// The same with up to so many callers.
+void source_print_callers(FILE *out, int indent, const struct source_stack *s,
+                          int callers, bool quotes);
 void source_quote(FILE *out, int indent, const struct symbol *at, int around);
 
 #endif

@@ -14,20 +14,22 @@
 
 enum {
     STACKS_SHOWN = 2, // the error; the free, the allocation or the other access
+    LEAK_CALLERS = 5, // the function that should free is often far up the stack
     INDENT = 2,
     LINE_BYTES = 4200,
 };
 
 static const struct tool {
     const char *name;
-    const char *mark; // in a report's first line, before the kind of error
+    const char *mark;   // in a report's first line, before the kind of error
+    bool reports_leaks; // only the largest one is shown
 } tools[] = {
-    {"valgrind", "VALGRIND-BEGIN"},
-    {"AddressSanitizer", "ERROR: AddressSanitizer: "},
-    {"LeakSanitizer", "ERROR: LeakSanitizer: "},
-    {"ThreadSanitizer", "WARNING: ThreadSanitizer: "},
-    {"ThreadSanitizer", "ERROR: ThreadSanitizer: "},
-    {"UndefinedBehaviorSanitizer", ": runtime error: "},
+    {"valgrind", "VALGRIND-BEGIN", false},
+    {"AddressSanitizer", "ERROR: AddressSanitizer: ", false},
+    {"LeakSanitizer", "ERROR: LeakSanitizer: ", true},
+    {"ThreadSanitizer", "WARNING: ThreadSanitizer: ", false},
+    {"ThreadSanitizer", "ERROR: ThreadSanitizer: ", false},
+    {"UndefinedBehaviorSanitizer", ": runtime error: ", false},
 };
 
 static const char MARGIN[] = "^(==[0-9]+==)? *";
@@ -92,11 +94,14 @@ static void add_frame(struct source_stack *s, const char *text)
         s->frames[s->count++] = at;
 }
 
-static void print_stacks(FILE *out, FILE *in, bool quotes)
+static void print_stacks(FILE *out, FILE *in, const struct tool *tool,
+                         bool quotes)
 {
+    int stacks = tool->reports_leaks ? 1 : STACKS_SHOWN;
+    int callers = tool->reports_leaks ? LEAK_CALLERS : 1;
     char line[LINE_BYTES];
     bool has_line = read_line(in, line);
-    for (int i = 0; i < STACKS_SHOWN && has_line; i++) {
+    for (int i = 0; i < stacks && has_line; i++) {
         char heading[LINE_BYTES] = "";
         while (has_line && !remove_match(line, FRAME)) {
             if (line[0] != '\0')
@@ -114,7 +119,7 @@ static void print_stacks(FILE *out, FILE *in, bool quotes)
             is_frame = has_line && remove_match(line, FRAME);
         }
         source_mark(&stack);
-        source_print_short(out, INDENT, &stack, quotes);
+        source_print_callers(out, INDENT, &stack, callers, quotes);
     }
 }
 
@@ -154,7 +159,7 @@ static char *shorten(const char *path, const char *node, bool is_kept)
     if (kind[0] != '\0')
         fprintf(out, ": %s", without_noise(kind));
     fputc('\n', out);
-    print_stacks(out, in, is_kept);
+    print_stacks(out, in, tool, is_kept);
     if (node == NULL)
         fputs("whole report: add V=1\n", out);
     else if (is_kept)
