@@ -39,6 +39,17 @@ SEPARATOR = "\t"  # between the content, student and number in an entry's key
 BONUS = re.compile(r"(?:^|, )\+([\d.]*[1-9][\d.]*)(?=,|$)")
 
 
+def with_attempt(shown: Facts, attempt: Attempt) -> Facts:
+    """Returns the shown facts, for a decision that names this attempt."""
+    has_shown_files = attempt.files_hash == shown.files
+    return shown._replace(
+        attempts=(*shown.attempts, attempt.label),
+        files=attempt.files_hash,
+        test_points=shown.test_points if has_shown_files else "",
+        results=shown.results if has_shown_files else "",
+    )
+
+
 @dataclasses.dataclass
 class DecisionHistory:
     """What the journal has recorded about decisions and about the grades last shown."""
@@ -226,6 +237,15 @@ class BasisFinder:
                 return vanished.pop(key)
         return None
 
+    def _as_answered(self, decision: Decision, shown: Facts) -> Facts:
+        """Returns the facts, with only those ambiguous rows that the entry answers."""
+        answered = self._answered_rows(decision, shown)
+        return shown._replace(
+            ambiguous_rows=answered,
+            possible_totals=(),
+            points_beneath=shown.points_beneath if answered else "",
+        )
+
     def _basis_of_new_entry(
         self,
         decision: Decision,
@@ -237,23 +257,13 @@ class BasisFinder:
         if not self.history.shown_facts or decision.uids is None:
             return None
         student = self.journal_names_of(decision)[0]
-        shown = self.history.shown_facts.get(student, Facts())
-        answered = self._answered_rows(decision, shown)
-        shown = shown._replace(
-            ambiguous_rows=answered,
-            possible_totals=(),
-            points_beneath=shown.points_beneath if answered else "",
+        shown = self._as_answered(
+            decision, self.history.shown_facts.get(student, Facts())
         )
         if decision.kind == "attempt" and decision.value not in shown.attempts:
             return None  # the instructor knows of an attempt that was not shown yet
         if named_attempt:
-            has_shown_files = named_attempt.files_hash == shown.files
-            return shown._replace(
-                attempts=(*shown.attempts, named_attempt.label),
-                files=named_attempt.files_hash,
-                test_points=shown.test_points if has_shown_files else "",
-                results=shown.results if has_shown_files else "",
-            )
+            return with_attempt(shown, named_attempt)
         if not decision.sets_lateness:
             return shown
         if self._replaces_older_time(decision, shown, vanished):

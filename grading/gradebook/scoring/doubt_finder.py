@@ -107,15 +107,23 @@ class DoubtFinder:
 
         if may_be_late(grade.attempts):
             about_free_days = without_none(draft, extension, time, outdated, free_days)
-            if unknown_total and self._total_decides_free_days(grade):
-                about_free_days.append(unknown_total)
-            if ambiguity and ambiguity.meanings[0].total == 0:
-                about_free_days.append(ambiguity)  # work without points uses none
+            about_free_days += self._totals_in_doubt(grade, unknown_total, ambiguity)
         elif finder.outdated_lateness():
             about_free_days = without_none(time, outdated)
         else:
             about_free_days = without_none(time)
         return about_points, about_free_days
+
+    def _totals_in_doubt(
+        self, grade: Grade, unknown_total: Doubt | None, ambiguity: Doubt | None
+    ) -> list[Doubt]:
+        """Returns those doubts about the total that also affect the free days."""
+        relevant = []
+        if unknown_total and self._total_decides_free_days(grade):
+            relevant.append(unknown_total)
+        if ambiguity and ambiguity.meanings[0].total == 0:
+            relevant.append(ambiguity)  # work without points uses none
+        return relevant
 
     def _ambiguity_doubt(self, grade: Grade) -> Doubt | None:
         """Returns a doubt if the grade's overrides may mean several totals."""
