@@ -181,7 +181,8 @@ def test_folded_failures_are_printed(browser, top):
 def test_the_index_has_each_person_and_the_hard_tests(browser, visit):
     visit(INDEX)
     ann, bob, eva, kim, zoe = texts(browser, "#students td:first-child")
-    assert ann.startswith("Ann late With Zoe") and zoe.startswith("Zoe late With Ann")
+    assert ann.startswith("Ann late Team a, with Zoe")
+    assert zoe.startswith("Zoe late Team a, with Ann")
     assert (bob, kim) == ("bob", "Kim Handed in nothing")
     assert "extension override Due Thursday, 15 October" in eva
     assert f"“s: slow” set to 3 points: {TEXT}" in eva
