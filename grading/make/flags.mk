@@ -153,10 +153,12 @@ else
 RACE_OPTIONS := --param=tsan-instrument-func-entry-exit=0 --param=tsan-distinguish-volatile=1
 endif
 RACE_CFLAGS := -fsanitize=thread -U__SANITIZE_THREAD__ $(RACE_OPTIONS) -w
-# NAME.checked.o is for the memory check. The three exceptions are harmless on our
-# processors, and correct solutions have them: memcpy(to, NULL, 0), for one.
+# NAME.checked.o is for the memory check. Correct solutions have the HARMLESS kinds of
+# undefined behavior, such as memcpy(to, NULL, 0). A crash has a better report of its own.
 SANITIZERS     := -fsanitize=address,undefined
-CHECKED_CFLAGS := $(SANITIZERS) -fno-sanitize=nonnull-attribute,pointer-overflow,alignment -w
+HARMLESS       := nonnull-attribute,pointer-overflow,alignment
+CRASHING       := null,integer-divide-by-zero
+CHECKED_CFLAGS := $(SANITIZERS) -fno-sanitize=$(HARMLESS),$(CRASHING) -w
 
 # The sources of liblinear-history, which bindings link into shared objects.
 SHARED_CFLAGS := -fPIC -fno-semantic-interposition

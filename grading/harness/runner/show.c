@@ -25,6 +25,7 @@ enum {
     COUNT_COLUMNS = 20,    // of the text beside it
     // On a quiet terminal:
     BLOCK_ROWS = 17, // 20 with the title, the count of tests and make's error
+    OFFER_ROWS = 2,  // of the command for valgrind
     LISTED_MAX = 12, // a run of so few tests names those that pass
 };
 
@@ -177,9 +178,26 @@ static void print_complaint(const char *program, const char *complaint)
         printf("FAILED %s: it %s\n", program, complaint);
 }
 
-// Valgrind sees values that were never initialized, and names their origin.
-static void offer_valgrind(const struct test *test)
+static int count_lines(const char *path)
 {
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return 0;
+    int count = 0;
+    for (int c = getc(file); c != EOF; c = getc(file))
+        count += c == '\n';
+    fclose(file);
+    return count;
+}
+
+// Valgrind sees values that were never initialized, and names their origin.
+// With T, the test's own output stands above its failure, and may fill the
+// screen.
+static void offer_valgrind(const struct run *run, const struct test *test)
+{
+    if (run->holds_failures && setting("T") != NULL &&
+        count_lines(test->output) + OFFER_ROWS > BLOCK_ROWS)
+        return;
     printf("  memory the sanitizers found nothing; valgrind tracks origins:\n");
     show_again(test, "make valgrind");
 }
@@ -197,7 +215,7 @@ void show_result(const struct run *run, const struct test *test)
     if (test->more != NULL && test->to_do == NULL && !run->holds_failures)
         printf("%s\n", test->more);
     if (checks_suspect_memory(test))
-        offer_valgrind(test);
+        offer_valgrind(run, test);
     fflush(stdout);
 }
 
