@@ -178,16 +178,21 @@ static void print_complaint(const char *program, const char *complaint)
         printf("FAILED %s: it %s\n", program, complaint);
 }
 
-static int count_lines(const char *path)
+// Counts the rows that a file takes on the terminal.
+static int count_rows(const char *path)
 {
     FILE *file = fopen(path, "re");
     if (file == NULL)
         return 0;
-    int count = 0;
-    for (int c = getc(file); c != EOF; c = getc(file))
-        count += c == '\n';
+    int columns = screen_columns() > 0 ? screen_columns() : 80;
+    int rows = 0;
+    int column = 0;
+    for (int c = getc(file); c != EOF; c = getc(file)) {
+        rows += column % columns == 0 && (column == 0 || c != '\n');
+        column = c == '\n' ? 0 : column + 1;
+    }
     fclose(file);
-    return count;
+    return rows;
 }
 
 // Valgrind sees values that were never initialized, and names their origin.
@@ -196,7 +201,7 @@ static int count_lines(const char *path)
 static void offer_valgrind(const struct run *run, const struct test *test)
 {
     if (run->holds_failures && setting("T") != NULL &&
-        count_lines(test->output) + OFFER_ROWS > BLOCK_ROWS)
+        count_rows(test->output) + OFFER_ROWS > BLOCK_ROWS)
         return;
     printf("  memory the sanitizers found nothing; valgrind tracks origins:\n");
     show_again(test, "make valgrind");
