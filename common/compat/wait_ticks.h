@@ -6,6 +6,8 @@
 #ifndef COMMON_COMPAT_WAIT_TICKS_H
 #define COMMON_COMPAT_WAIT_TICKS_H
 
+#include "grading/cluster.h"
+
 extern inline __attribute__((gnu_inline, always_inline)) void
 compat_wait_ticks(struct cluster *c, int ticks)
 {
