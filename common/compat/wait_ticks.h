@@ -6,8 +6,7 @@
 #ifndef COMMON_COMPAT_WAIT_TICKS_H
 #define COMMON_COMPAT_WAIT_TICKS_H
 
-#include "grading/cluster.h"
-
+#ifdef GRADING_CLUSTER_H // which includes this file, at its end
 extern inline __attribute__((gnu_inline, always_inline)) void
 compat_wait_ticks(struct cluster *c, int ticks)
 {
@@ -17,5 +16,6 @@ compat_wait_ticks(struct cluster *c, int ticks)
 }
 
 #define wait_ticks(...) compat_wait_ticks(__VA_ARGS__)
+#endif
 
 #endif
