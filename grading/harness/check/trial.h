@@ -37,7 +37,7 @@ struct trial {
     struct trial_rule rule;     // of the check that failed: rule.h
     struct scenario_list calls; // in the message
     struct stack_note stack;    // of a crash outside of the nodes of a cluster
-    struct hint_table hints;    // likewise outside of these nodes
+    struct hint_table hints;    // of the test's own process, not of its nodes
 };
 
 struct trial_options {
