@@ -4,10 +4,11 @@
 //
 //     again  make test LAB=3 SEED=7 T='lab3 rsm: one log'
 //
-// Each command selects the same test (T), the same lab (LAB) and the same build
-// variant as the failed run. LAB ends in "-open" for the form of a lab in which
-// students design the protocol. The variant comes from the environment variable
-// UNIT_COMMAND, such as "make test VARIANT=asan".
+// Each command selects the same lab (LAB) and the same build variant as the
+// failed run, and names its test (T) or its saved trace (FILE). LAB ends in
+// "-open" for the form of a lab in which students design the protocol. The
+// variant comes from the environment variable UNIT_COMMAND, such as
+// "make test VARIANT=asan".
 //
 // All functions but again_print return one line without a newline, which the
 // caller frees. None of them reads the run's result, `report->trial`.

@@ -8,7 +8,7 @@
 // becomes "table_lookup(s, id) is TABLE_MISSING; expected TABLE_OK". gdb looks
 // up the names of enumerators in the program's debug information. Without gdb,
 // values are shown as numbers. trial.c passes each failure's message through
-// this function.
+// assertion_explain.
 #ifndef GRADING_CHECK_ASSERTION_H
 #define GRADING_CHECK_ASSERTION_H
 

@@ -185,7 +185,7 @@ int crash_exit_status(const char *message)
 
 // The most specific evidence decides: a sanitizer's error, then the kind of
 // crash that the runtime has declared, and then the signal. EXHAUSTED means
-// that the system has refused memory.
+// that the system has refused memory, or a stack of the usual size.
 enum finding crash_finding(const struct crash *crash, const char *message)
 {
     if (crash->of_sanitizer != FINDING_PASSED)

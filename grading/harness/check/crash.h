@@ -5,7 +5,7 @@
 // child writes what it knows into a struct crash, in memory that it shares with
 // its parent. The parent (trial.c) then builds a better message from it.
 //
-// The nodes of a cluster are processes of their own, and are not covered here.
+// A node that runs as a process of its own is not covered here.
 #ifndef GRADING_CHECK_CRASH_H
 #define GRADING_CHECK_CRASH_H
 
@@ -18,7 +18,7 @@
 #include "common/runtime/stack.h"
 #include "grading/harness/check/finding.h"
 
-// It starts out zeroed. A string stays empty until there is something to say.
+// This record starts out zeroed. An empty string means that nothing is known.
 struct crash {
     int process;         // the test's pid; processes that it forks are ignored
     char assertion[256]; // a description of the assert() that failed
@@ -56,7 +56,7 @@ void crash_note_timeout(void);
 
 // --- In the parent ----------------------------------------------------------
 
-// Return the signal or the exit status that Check's `message` names, or 0.
+// These return the signal or exit status that Check's `message` names, or 0.
 int crash_signal(const char *message);
 int crash_exit_status(const char *message);
 

@@ -71,7 +71,6 @@ bool finding_is_of_tool(enum finding finding)
            finding == FINDING_DEAD_FRAME || finding_is_warning(finding);
 }
 
-// A *warning* is a defect, such as a leak, that is free in every step.
 bool finding_is_warning(enum finding finding)
 {
     unsigned price = PRICE_FREE;

@@ -2,7 +2,8 @@
 //
 // Each run of a test ends in exactly one *finding*, such as FINDING_PASSED or
 // FINDING_WRONG_ANSWER. The code that detects an outcome names its finding, and
-// the run's result stores it (row.h), so points never depend on a message.
+// the run's result stores it (row.h), so points do not depend on how the
+// harness words a failure.
 //
 // A finding's *price* is the set of its consequences for the grade. For
 // example, a client gets a wrong answer in a graded test of part 3a of a lab:
@@ -41,7 +42,7 @@ enum {
 enum whose {
     WHOSE_NOBODY,  // nothing is wrong
     WHOSE_STUDENT, // the submission is at fault
-    WHOSE_MACHINE, // the machine is, so the run is repeated and never stored
+    WHOSE_MACHINE, // the machine is at fault; the run is repeated, not stored
     WHOSE_NOT_RUN, // there was no run
 };
 

@@ -45,8 +45,6 @@ struct focus *focus_reset(void)
     return current;
 }
 
-// Drops all items but the RPC methods. A test often counts the calls of a
-// method, then queries a node, and only then checks the count.
 struct focus *focus_keep_methods(void)
 {
     size_t kept = 0;

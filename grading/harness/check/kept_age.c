@@ -46,7 +46,7 @@ static int64_t now_ns(void)
     return ns_of(now);
 }
 
-// The test programs inherit this variable from run-tests.
+// The test programs inherit UNIT_BEGUN from run-tests.
 void kept_age_begin_run(void)
 {
     char *text = xasprintf("%" PRId64, now_ns());
@@ -141,8 +141,8 @@ bool kept_origin_read(const char *directory, struct kept_origin *origin)
     return is_read;
 }
 
-// One start of run-tests may repeat a test with several seeds. A pass beside
-// the failure is no sign of a fix, so only a later start counts.
+// One start of run-tests may repeat a test with several seeds. If one seed
+// fails and another passes, nothing was fixed, so only a later start counts.
 void kept_age_note_pass(const char *directory, uint64_t seed)
 {
     int64_t began_ns = saved_run_ns(directory);

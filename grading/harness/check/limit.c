@@ -27,9 +27,9 @@ static double started_s;       // when limit_start was called
 static double waited_before_s; // limit_waited_s() at that time
 static void (*on_timeout)(void);
 
-// The file has three numbers: nanoseconds on a processor, nanoseconds waiting
-// for one, and time slices. This function runs in a signal handler, so it
-// parses the second number without sscanf.
+// /proc/self/schedstat has three numbers: nanoseconds on a processor,
+// nanoseconds waiting for one, and time slices. This function runs in a signal
+// handler, so it parses the second number without sscanf.
 double limit_waited_s(void)
 {
     char text[128];
@@ -90,8 +90,6 @@ static void handle_timer(int signal_number)
     *error = saved_errno;
 }
 
-// A test whose children do its work calls this from on_timeout. Its limit then
-// applies to their processor time, and the timer is set to what is left.
 // getrusage covers only the children that have been waited for, so the time of
 // the `running` child, unless that is 0, is read from its own clock.
 bool limit_extend(pid_t running)

@@ -38,8 +38,8 @@ enum test_world rank_world_of(const char *program)
 }
 
 // `generated` marks a test with random faults, and `faults` a search over all
-// runs with that many faults. `load` marks a test with many clients at once,
-// and `published_seeds` one that needs many seeds to reach a rare case.
+// runs with up to that many faults. `load` marks a test with many clients at
+// once, and `published_seeds` one that needs many seeds to reach a rare case.
 static enum complexity complexity_of(const struct graded_test *test)
 {
     if (test->generated || test->faults > 0)

@@ -5,8 +5,8 @@
 // the student to start with it. The criteria are, the most important first:
 //
 //   1. Unit tests, then tests with simulated nodes, then tests with processes.
-//   2. Scripted tests, then tests with many clients or with a list of seeds
-//      for rare cases, then tests whose faults are enumerated or random.
+//   2. Scripted tests, then tests with many clients or with many seeds for a
+//      rare case, then tests whose faults are enumerated or random.
 //   3. The cause of the failure, in the order of enum cause.
 //   4. For unit tests, the section of the assignment. For other tests, their
 //      position in their program, which begins with the simplest scenario.
@@ -29,7 +29,7 @@ enum cause {
     CAUSE_CRASH, // a process has crashed, or exited when it should not
     CAUSE_CHECK, // something is not as the test expects
     CAUSE_WAIT,  // something has not happened in time
-    CAUSE_OTHER, // the failure is outside of the test's steps, or none
+    CAUSE_OTHER, // the test has failed outside of its steps, or has passed
 };
 
 // Compare two ranks with strcmp. Their text has no other meaning.

@@ -12,12 +12,13 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-// Returns whether `text` occurs in any title that the test has had. This is how
-// `make test T=TEXT` selects tests.
+// Returns whether `text` occurs in the test's current title or in an earlier
+// one. This is how `make test T=TEXT` selects tests. The old names that
+// renamed.def lists under ONLY_WHOLE match only as a whole.
 bool test_title_has(const char *title, const char *text);
 
-// Returns whether `text` is exactly one of these titles, or one of them without
-// its suite.
+// Returns whether `text` is exactly a title that the test has or has had, with
+// or without its suite.
 bool test_title_is(const char *title, const char *text);
 
 // Like test_title_is, for a title that is given in two parts.

@@ -60,9 +60,10 @@ static bool has_sha256(const char *path, const char *digest)
     return is_equal;
 }
 
-// A handout's MANIFEST has a line "locked DIGEST PATH" for each file that it
-// provides. The digest is compared because students may change such a file, as
-// lab 0 asks them to. The file then counts as theirs.
+// A handout's MANIFEST has a line "locked DIGEST PATH" for each given file, and
+// says "owned" instead for the files that students complete. The digest is
+// compared because students may change a given file, as lab 0 asks them to. The
+// file then counts as theirs.
 static bool is_given(const struct symbol *frame)
 {
     static const char locked[] = "locked ";
@@ -136,8 +137,8 @@ void source_find(struct source_stack *s, const char *program,
     *s = (struct source_stack){.count = 0};
     if (program == NULL)
         return;
-    // A thread that ended with a mutex locked has no stack any more. The place
-    // where it locked that mutex serves as its only frame.
+    // A thread or handler that ended with a mutex locked has no stack any more.
+    // The place where it locked that mutex serves as its only frame.
     bool is_abandoned = note->holder == STACK_ABANDONED;
     const uint32_t *offsets = is_abandoned ? &note->locked_at : note->frames;
     size_t count = count_offsets(offsets, is_abandoned ? 1 : STACK_FRAMES);
@@ -307,9 +308,9 @@ void source_print_callers(FILE *out, int indent, const struct source_stack *s,
     print_recent(out, indent, s);
 }
 
-// Chooses one of three forms. The output must fit into 8 lines, so each form is
-// shortened if it also has to show where a mutex was locked (`has_lock`).
-// Without `quotes`, no source is shown.
+// Chooses one of three forms. The output must fit into 8 lines, so the two
+// longer forms are shortened if the output also has to show where a mutex was
+// locked (`has_lock`).
 void source_print(FILE *out, int indent, const struct source_stack *s,
                   bool quotes)
 {

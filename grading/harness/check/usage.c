@@ -65,9 +65,7 @@ static double processor_factor(double machine_factor)
 }
 
 // A busy machine needs more elapsed time, but no more processor time. So this
-// replaces the machine's factor in `seconds` by the processor's. If 2 s were
-// stretched to 8 s, but the processor is only 1.5 times slower, the result is 3
-// s.
+// function replaces the machine's factor in `seconds` by the processor's.
 double usage_cpu_limit_s(double seconds)
 {
     double machine_factor = setting_number("LAB_MACHINE_FACTOR", 1);

@@ -69,7 +69,8 @@ void audit_with_failover(struct cluster *c)
     c->audit_fails_over = true;
 }
 
-// An auditor that keeps its own history receives each operation by `observe`.
+// From now on, the harness passes each client operation to `observe`, for an
+// auditor that keeps its own history.
 void audit_observe(struct cluster *c,
                    void (*observe)(const struct observed *operation))
 {

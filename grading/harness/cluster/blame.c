@@ -4,14 +4,19 @@
 // Suppose that the kernel's out-of-memory killer ends s1. The test sees only a
 // symptom, such as a client's timeout, and that must not cost points. So this
 // file finds the real cause, and reports it with trial_declare, which overrides
-// the outcome that the test has observed. An exit has one of three causes:
+// the outcome that the test has observed. An exit usually has one of three
+// causes:
 //
 //     FINDING_CRASHED    the student's code crashed or exited
 //     FINDING_KILLED     a signal from outside the test ended the node
 //     FINDING_EXHAUSTED  the machine could not build the node's sandbox
 //
-// nodes.c calls blame_end for each exit that the harness has not caused, and
-// every failure of a test calls blame_outside first.
+// If the kernel ends a node at its limit of processor time or of file size, the
+// finding is FINDING_ENDLESS_LOOP or FINDING_TOO_MUCH_OUTPUT.
+//
+// nodes.c calls blame_end for each exit that the harness has not caused.
+// story.c calls blame_outside before it reports a failure; an assertion of
+// Check ends a test without that call.
 //
 // A `struct member` is a node. Several nodes may share a process, and the
 // member that owns the process is their *home*.
@@ -110,7 +115,7 @@ void blame_outside(struct cluster *c)
         if (m != home || !process_is_leaving(home->process) ||
             process_wait(home->process, deadline_ms, &end) != ERR_OK)
             continue;
-        c->has_reaped = true; // the exit was collected here, not by a poll
+        c->has_reaped = true; // or cluster_watch would overlook this exit
         blame_end(c, home, end);
     }
 }

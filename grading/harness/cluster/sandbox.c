@@ -213,7 +213,7 @@ int sandbox_spawn(struct cluster *c, struct member *home,
 // --- Pausing ---------------------------------------------------------------
 
 // Returns whether the keeper is in this state, which it reports by changing its
-// process name. A keeper that has exited counts as being in every state.
+// process name. A keeper that is gone from /proc is in every state.
 static bool keeper_is(const struct process *keeper, const char *state)
 {
     char path[32];

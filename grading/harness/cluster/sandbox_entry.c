@@ -8,9 +8,10 @@
 //
 // The node sees the system's programs and libraries, its own program, and its
 // own entries in the test's directory (common/rpc/node.h), all at their usual
-// paths. It sees no other node's files, no network and no other processes. So
-// nodes can reach each other only through the sockets that the harness links
-// for them.
+// paths. It sees no other node's files, no network, and no process outside of
+// its pid namespace. So nodes can reach each other only through the sockets
+// that the harness links for them. The one exception is the test's directory
+// files/, which nodes share if their role allows it.
 //
 // Until enter_new_root, the working directory is the test's directory, and the
 // new root is assembled below the path NEW_ROOT. The *box* is a new directory
@@ -75,8 +76,8 @@ static void mount_entry(const struct sandbox *sandbox, const char *part,
 }
 
 // Mounts one node's socket (sock/), its links to other nodes (net/), its
-// injected faults (ctl/), its counters (cnt/) and its disk. It cannot change
-// the links and the faults.
+// injected faults (ctl/), its counters (cnt/) and its disk. The node cannot
+// change the links and the faults.
 static void mount_node_entries(const struct sandbox *sandbox, const char *name)
 {
     char *disk = xasprintf("disk/%s", name);
@@ -91,7 +92,7 @@ static void mount_node_entries(const struct sandbox *sandbox, const char *name)
 
 // Mounts the box in the place of the test's directory, and the nodes' own
 // entries inside it. The box is the working directory and HOME, and no other
-// process sees it.
+// sandbox sees it.
 static void mount_box(const struct sandbox *sandbox)
 {
     char *tmp = xasprintf("%s/tmp", sandbox->box);
@@ -259,8 +260,8 @@ bool sandbox_is_invoked(int argc, char **argv)
            (argc == 3 && strcmp(argv[1], SANDBOX_KEEPER) == 0);
 }
 
-// "TEST-PROGRAM --sandbox-keeper GRACE-MS" runs the *keeper* instead: the
-// namespace's first process, which pauses and ends the others.
+// Three arguments mean "TEST-PROGRAM --sandbox-keeper GRACE-MS". That runs the
+// *keeper*, the namespace's first process, which pauses and ends the others.
 int sandbox_main(int argc, char **argv)
 {
     return argc == 3 ? sandbox_run_keeper(atoi(argv[2])) : run_node(argv);

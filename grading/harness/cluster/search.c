@@ -117,7 +117,7 @@ static char *list_crashable_nodes(struct cluster *c)
     return names;
 }
 
-// Returns whether the fault model allows any of these nodes to restart.
+// Returns whether the fault model allows any node of the search to restart.
 static bool any_may_restart(const struct cluster *c)
 {
     for (int i = 0; i < c->count; i++)
