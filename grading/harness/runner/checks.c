@@ -41,8 +41,9 @@ enum {
     // The most failed simulated tests that get a memory check. They are limited
     // because a test that hangs is slow.
     FAILURES_CHECKED = 5,
-    // A test that took longer to fail would take minutes with sanitizers. It is
-    // checked only if the student picks it by name, with `make test T=...`.
+    // A failed test whose repetitions together took longer than this, times the
+    // time scale, could take minutes with sanitizers. It is checked only if the
+    // student picks it by name, with `make test T=...`.
     SLOW_FAILURE_MS = 10000,
 };
 
@@ -182,8 +183,8 @@ bool checks_may_precede(const struct run *run, const struct test *failure)
 
 // --- Jobs --------------------------------------------------------------------
 
-// A race does not fail the test, so its report goes to a file of its own,
-// job->noted.
+// A run with a race can still pass, so the race's report goes to a file of its
+// own, job->noted.
 void checks_set_race_options(const struct run *run, struct job *job)
 {
     job->noted = xasprintf("%s.noted", job->result);
@@ -353,9 +354,10 @@ const struct test *checks_first_warning(const struct run *run)
 
 bool checks_suspect_memory(const struct test *test)
 {
-    // Uninitialized memory is filled with the byte 0xfe (fill.h). These are its
-    // forms in a failure message: as text, and as a signed or unsigned integer
-    // of 32 or 64 bits. The last is the text that overwrites freed memory.
+    // Uninitialized memory is filled with the byte 0xfe (runtime/fill.h). These
+    // are its forms in a failure message: as text, and as a signed or unsigned
+    // integer of 32 or 64 bits. The last entry is the text that overwrites a
+    // released request or reply.
     static const char *const corrupt_values[] = {
         "\\xfe",
         "\\376",

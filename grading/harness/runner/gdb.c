@@ -84,7 +84,8 @@ static int debug_simulation(struct job *job, const char *call, const char *node)
     // SIM_STOP=N calls the function sim_reached at call N. It also keeps the
     // test from forking, so it is always set.
     job_set(job, xasprintf("SIM_STOP=%s", call != NULL ? call : "1"));
-    // The nodes share one copy of their code, so that gdb finds its symbols.
+    // The nodes load their code from its file, where gdb finds the symbols, and
+    // so share it. With a `node`, each gets its own file (cluster/in_gdb.c).
     job_set(job, xstrdup("SIM_ONE_COPY=1"));
     // SIM_GDB names the one node to debug, or is "" for all nodes.
     job_set(job, xasprintf("SIM_GDB=%s", node));
@@ -106,7 +107,6 @@ static int debug_simulation(struct job *job, const char *call, const char *node)
     return can_start ? 0 : EXIT_USAGE;
 }
 
-// Debugs the saved run in the file `trace`.
 int gdb_replay(struct run *run, const char *program, const char *trace,
                const char *call, const char *node)
 {

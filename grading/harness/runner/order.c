@@ -134,9 +134,9 @@ const struct test *order_next_step(const struct run *run)
     return find_most_basic(run, true);
 }
 
-// Returns whether a more basic test is still to end soon. Real-time tests do
-// not count. Nor do those that need the machine to themselves (about.alone),
-// since they start last.
+// Returns whether a more basic test has yet to end. Real-time tests do not
+// count, since they are slow. Nor do those that need the machine to themselves
+// (about.alone), since they start last.
 bool order_awaits_more_basic(const struct run *run, const struct test *test)
 {
     for (size_t i = 0; i < run->test_count; i++) {

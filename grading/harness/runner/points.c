@@ -51,8 +51,8 @@ enum step test_step(const struct test *test)
     return STEP_TEST;
 }
 
-// A test runs the student's code in separate processes only if its program's
-// name ends in "cluster_test".
+// Only a program whose name ends in "cluster_test" runs none of the student's
+// code in its own process.
 bool test_starts_nodes(const struct test *test)
 {
     static const char suffix[] = "cluster_test";
@@ -232,10 +232,10 @@ static struct test *find_test_to_forfeit(const struct run *run,
     return cheapest;
 }
 
-// Applies PRICE_TWIN. Failures that occur only in the simulation never take a
-// part below its cap. So if losing the graded test would, the cap applies
-// instead. With 12 points and a cap of 9, a test of 2 points is lost, but one
-// of 5 points caps the part.
+// Applies PRICE_TWIN: the graded test whose simulated form is `check` loses its
+// points. If that would take the part below its cap, the cap applies instead.
+// With 12 points and a cap of 9, a test of 2 points is lost, but one of 5
+// points caps the part.
 static void deduct_graded_form(struct run *run, struct test *check)
 {
     struct test *graded = test_find_graded(run, check);

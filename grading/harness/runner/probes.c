@@ -8,9 +8,10 @@
 //     probes_run(run)   runs all queued probes, several at a time
 //     probes_ask(...)   with the same arguments, now returns the finished probe
 //
-// A probe uses the seed and the time limits that the grader would use. Its
-// `repetition` says which of the test's required runs it is, from 1. Its
-// `attempt` is 0, or 1 and up if it *repeats* a failure to confirm it.
+// A probe uses the grader's time limits, and its seed too, unless that is
+// secret (seed_of). The probe's `repetition` says which of the test's required
+// runs it is, from 1. Its `attempt` is 0, or 1 and up if it *repeats* a failure
+// to confirm it.
 //
 // The graded tests run first. Then come the *checks*, further runs that can
 // only cost points, such as the memory check. A probe's `check` is the number
@@ -30,9 +31,10 @@
 #include "grading/harness/runner/test_jobs.h"
 
 // Returns the seed of a probe. Seeds are fixed and equal to the grader's,
-// except in tests with processes. There, each repeat of a failure gets a new
-// seed. RULE_REPEAT_SEED_STEP is divisible by 1 to 10, so a test that picks its
-// case by `seed % cases` still repeats the same case.
+// except in tests with processes, for which the grader's are secret. These
+// tests start from run->seed, and each repeat of a failure gets a new seed.
+// RULE_REPEAT_SEED_STEP is divisible by 1 to 10, so a test that picks its case
+// by `seed % cases` still repeats the same case.
 static uint64_t seed_of(const struct run *run, const struct test *test,
                         int repetition, int attempt)
 {

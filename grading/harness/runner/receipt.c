@@ -25,7 +25,8 @@
 #include "grading/harness/runner/points.h"
 #include "grading/harness/runner/show.h"
 
-enum { MESSAGE_LINES_MAX = 6 }; // that are printed of a failure's message
+// At most this many lines of a failure's message are printed.
+enum { MESSAGE_LINES_MAX = 6 };
 
 static void print_title(const char *label, const struct test *test)
 {

@@ -110,7 +110,7 @@ void repeats_decide(struct run *run, struct test *test, struct test *simulated)
     test->ended = 1;
     test->price = PRICE_FREE;
     test->priced = FINDING_PASSED;
-    // The first repetition runs alone, since it may make the others needless.
+    // The other repetitions wait for the first, which may make them needless.
     if (decide_repetitions(run, test, simulated, 1, 1))
         decide_repetitions(run, test, simulated, 2, test->about.repetitions);
 }

@@ -118,8 +118,8 @@ static bool is_selected(const char *folder)
     return is_of_lab;
 }
 
-// Is called by kept_find for each saved failure. Writes its title to the stream
-// `arg`, for the message that is printed if none matches.
+// kept_find calls this for each saved failure. It writes the title to the
+// stream `arg`, for the message that is printed if no failure matches.
 static bool list_and_select(void *arg, const char *folder, const char *title)
 {
     FILE *out = arg;

@@ -3,7 +3,7 @@
 // A test of retries passes without testing anything if no seed loses a reply.
 // So each run reports the situations that it has reached as *marks*, short
 // strings such as "lose-reply KeyValue.Put". A test lists the marks that it
-// needs, its *targets*, and fails if none of its seeds reaches one of them:
+// needs, its *targets*, and fails if there is a target that no seed reaches:
 //
 //     FAILED  TEST: 'lose-reply KeyValue.Put' was not reached in 40 seeds
 //

@@ -1,7 +1,7 @@
 // fake_lab.h - a tiny lab for testing the runner, whose tests fail on request.
 //
 // The lab's programs are symbolic links to the calling test program, whose main
-// function must call fake_lab_main if FAKE_LAB is set. It has nine tests:
+// function must call fake_lab_main if FAKE_LAB is set. The lab has nine tests:
 //
 //   program           suite      part a         part b
 //   core_test         core       one            two

@@ -54,7 +54,8 @@ static int limit_tests_after(int idle_ticks, int running, struct idle *idle)
     char line[64];
     snprintf(line, sizeof line, "cpu  %d 0 0 %d 0 0 0 0", 100 - idle_ticks,
              900 + idle_ticks);
-    // With read_ms in the future, idle.c never reads the real /proc/stat.
+    // With read_ms in the future, idle_limit_tests decides from these two
+    // lines, and not from the real /proc/stat.
     *idle = (struct idle){.extra_max = 2, .read_ms = INT64_MAX};
     idle_update(idle, "cpu  0 0 0 900 0 0 0 0");
     idle_update(idle, line);

@@ -265,8 +265,8 @@ END_TEST
 //
 // On a terminal, the runner then skips "nodes: script" (5 points) and "program:
 // typed" (none), so part a gets 6 of 11. The failure in part b would cost the 5
-// points of "nodes: later". But a simulated failure takes a part no lower than
-// its cap of 75 %, which is 4.5 of 6.
+// points of "nodes: later". That would take the part below its cap of 75 %, so
+// the part gets the cap instead, 4.5 of 6.
 #define RUN_WITH_HANG                                                          \
     "HANGS='nodes sim: script' FAILS='nodes sim: later' \"$RUN\" -a -o "       \
     "rows " PROGRAMS

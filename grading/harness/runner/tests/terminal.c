@@ -41,7 +41,7 @@ const char *tmp_path(const char *name)
 const char *build_path(const char *rest)
 {
     char *own = process_own_path();
-    // This program is BUILD/tests/grading-harness-runner/NAME; BUILD remains.
+    // This program is BUILD/tests/grading-harness-runner/NAME. Keep only BUILD.
     *strstr(own, "/tests/grading-harness-runner/") = '\0';
     const char *path = unit_text("%s/%s", own, rest);
     free(own);

@@ -16,8 +16,8 @@
 #define CTRL_C "\003" // for terminal_type
 
 // These return paths for use in a command: in the test's TMPDIR, and in the
-// build directory, such as build/debug. Like any unit_text (check/expect.h),
-// the paths are short-lived, and must not be freed.
+// build directory, such as build/debug. Do not free them. Each comes from
+// unit_text (check/expect.h), and is valid until that has made 16 more texts.
 const char *tmp_path(const char *name);
 const char *build_path(const char *rest);
 

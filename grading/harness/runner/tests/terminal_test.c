@@ -66,7 +66,8 @@ static void run_in_gdb(const char *node, const char *where)
         ck_assert_int_eq(access(node_folder, F_OK), 0);
     }
     terminal_type(unit_text("tbreak %s\n", where));
-    terminal_await("reakpoint 1 at "); // with a 'B' or a 'b'
+    // This matches both "Breakpoint" and "Temporary breakpoint".
+    terminal_await("reakpoint 1 at ");
     terminal_type("run\n");
     terminal_await("reakpoint 1, ");
     terminal_await("(gdb) ");
