@@ -60,7 +60,7 @@ static void print_event(FILE *out, const struct plan_event *event)
 void seeds_note_chosen(const struct seeds *s, const char *folder)
 {
     FILE *file = kept_open(folder, "log/.chosen", "we");
-    if (file == NULL) // a test without a cluster has no log directory
+    if (file == NULL) // a test without a cluster may have no log directory
         return;
     for (size_t i = 0; i < s->record->event_count; i++) {
         const struct plan_event *event = &s->record->events[i];

@@ -181,9 +181,9 @@ static void print_save_error(const char *base, const char *folder)
             has_errno ? strerror(errno) : "disk full or permission denied");
 }
 
-// Moves the file with the nodes' output to log/nodes in `folder`. After a
-// crash, the message of the test library Check names only the signal, so this
-// appends the crash report from that output.
+// Moves the file with the nodes' output to log/nodes in `folder`. If a signal
+// has ended the run, this also appends the last crash report in that output to
+// trial->message, which has no stack.
 static void add_nodes_output(const char *output_path, const char *folder,
                              struct trial *trial)
 {

@@ -120,7 +120,7 @@ static void add_reports(const struct worker *workers, unsigned count,
         result->hash += report->hash;
         result->overflowed = result->overflowed || report->overflowed;
         // `marks` are the situations that the runs have reached. `histories` is
-        // a bitmap with a bit for each hash of the replies that clients got.
+        // a bitmap with a bit for each hash of a run's history (search.h).
         marks_add(result->marks, report->marks);
         for (size_t i = 0; i < sizeof report->histories; i++)
             result->histories[i] |= report->histories[i];

@@ -38,9 +38,10 @@ struct search_result {
     // Their names are called *marks* (marks.h).
     char marks[MARKS_BYTES];
 
-    // A history is the sequence of replies that a run's clients received. Each
-    // history sets the bit that its hash selects, so the number of bits that
-    // are set estimates how many different histories there were.
+    // A run's *history* consists of the replies that each client received, in
+    // order, and the marks that the test set. Each history sets the bit that
+    // its hash selects, so the number of bits that are set estimates how many
+    // different histories there were.
     unsigned char histories[SEARCH_HISTORY_BITS / 8];
 
     // The last level that was begun. A violation leaves it incomplete.
@@ -67,9 +68,9 @@ struct search_result {
 
 // Tries all runs of s->test with at most `max_faults` faults, and stops at the
 // first violation. If that has one fault and is not a wrong answer, the search
-// may try a few more, and prefers a wrong answer among them. The result does
-// not depend on `workers`, the number of processes; 1 means only the calling
-// process.
+// may try a few more, and prefers a wrong answer among them. `workers` is the
+// number of processes; 1 means only the calling process. The result does not
+// depend on that number, unless SIM_SHARE asks for a sample.
 void search_scenario(struct seeds *s, size_t max_faults, unsigned workers,
                      struct search_result *result);
 

@@ -187,8 +187,8 @@ static bool is_selected(const char *suite, const struct graded_test *test)
     return matches;
 }
 
-// Returns how many distinct *histories* the runs had. A history is the sequence
-// of replies that a run's clients received, and it sets the bit that its hash
+// Returns how many distinct *histories* the runs had. A history consists of the
+// clients' replies and the test's marks, and it sets the bit that its hash
 // selects. The count is a lower bound, since two histories may share a bit.
 static size_t count_histories(const struct search_result *result)
 {
@@ -240,8 +240,8 @@ static void write_row(FILE *rows, const struct seeds *s,
 }
 
 // Saves the violation below `base` with its logs and page, and prints how to
-// replay it. The argument `true` keeps all of its faults: it already has the
-// fewest, so shrinking could remove none.
+// replay it. seeds_keep is asked not to shrink the run, which already has the
+// fewest possible faults.
 static void save_violation(struct seeds *s, const char *base,
                            const struct search_result *result)
 {

@@ -29,7 +29,8 @@ struct worker_report {
     bool violated;           // a run has failed; worker.faults has its faults
     char marks[MARKS_BYTES]; // the situations that runs reached (marks.h)
     // A bitmap for counting how many different results the clients have seen.
-    // Each run hashes its clients' replies, and sets the bit with that number.
+    // Each run hashes its clients' replies and the marks that the test set, and
+    // sets the bit that this hash selects.
     unsigned char histories[SEARCH_HISTORY_BITS / 8];
 };
 

@@ -52,8 +52,9 @@ static bool parse_fault(const char *text, struct plan_event *fault)
     return text[end] == '\0' || strncmp(text + end, "--", 2) == 0;
 }
 
-// Appends the faults in `text` to the *count that `faults` has. Prints a
-// message and returns false if the text is invalid.
+// Parses the faults in `text`, which semicolons separate. Stores them from
+// faults[*count] on, and increases *count. Prints a message and returns false
+// if the text is invalid.
 static bool parse_faults(const char *text, struct plan_event faults[FAULTS_MAX],
                          size_t *count)
 {
@@ -125,8 +126,8 @@ static int draw_page(struct seeds *s, uint64_t seed, const struct trial *trial,
                      const char *folder)
 {
     // The page is drawn from files in `folder`, so these are written first. The
-    // *focus* file says what matters in a run. Without FOCUS_SHOWN, the page
-    // would show only an excerpt.
+    // *focus* file says what matters in a run. FOCUS_SHOWN raises the page's
+    // limits on its rows and its size, so that it shows more of the run.
     struct focus focus = {.count = 0};
     focus_add(&focus, FOCUS_SHOWN, slice_text(""));
     if (trial->verdict == VERDICT_PASS)

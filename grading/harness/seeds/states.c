@@ -1,8 +1,8 @@
 // states.c - adds the nodes' states to a saved run, by running its seed again.
 //
 // The HTML page of a simulated run shows each node's state over time. Reading a
-// state calls the student's Status handler, which must not influence the
-// verdict. So there are two runs with the same seed:
+// state calls the node's Status handler, which may run the student's code and
+// must not influence the verdict. So there are two runs with the same seed:
 //
 //   1. The *real run* decides the verdict, and reads no states.
 //   2. The *state run* records the states (states_record.c) in log/.states.

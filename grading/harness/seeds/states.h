@@ -10,7 +10,7 @@
 // If PACKAGE is "-", SERVICE is a last note on the node: "dead", or "unknown"
 // because the file is full. trace/state_log.c reads the file.
 //
-// Status is the student's code, and must not influence the verdict. So the
+// Status may run the student's code, and must not influence the verdict. So the
 // states come from a second run with the same seed, and are dropped if that run
 // differs from the first. states_add makes that run for a saved seed, and
 // states_add_to_test for `make test`.

@@ -195,7 +195,9 @@ static void expect_same_rows(const char *program, int test, const char *part,
 // Without this test, the others would also pass if batches were never used.
 START_TEST(seeds_start_from_a_snapshot)
 {
-    thread_yield(); // starts the simulator, whose heap snapshots depend on
+    // This call starts the simulator. sim_snapshot_is_possible requires that
+    // the simulator's heap is in use.
+    thread_yield();
     run_seeds(own_program(), MARKED, false, output);
     assert_count(output, "from a snapshot",
                  sim_snapshot_is_possible() ? SEEDS : 0);
@@ -292,8 +294,8 @@ START_TEST(each_test_gets_each_remainder)
 }
 END_TEST
 
-// The runs of a batch share one record, in which only the count of marks is
-// reset. An earlier run's mark must not let this run reach a target.
+// Only the first mark_count entries of record.marks are the run's marks. Text
+// that is left in a later entry must not count as a mark that it has reached.
 START_TEST(an_old_mark_is_ignored)
 {
     static struct sim_record record; // too large for the stack

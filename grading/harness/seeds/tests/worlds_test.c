@@ -12,7 +12,8 @@
 // file that SIM_OUT names. SIM_SHARE=20 would save time by trying only every
 // 20th choice of the first fault.
 //
-// A search takes two shortcuts. The first two tests turn one off, and compare:
+// A search takes two shortcuts. Each of the first two tests turns one of them
+// off, and compares the results:
 //
 //     SIM_APART=1   starts the nodes again for each run, instead of restoring a
 //                   snapshot of their memory
