@@ -8,8 +8,8 @@
 // simulation checks these limits: a real process's memory depends on its
 // allocator, and its retries depend on the machine's load.
 //
-// swarm_has_checked tells the runner that this seed has really checked a limit,
-// since a test fails if none of its seeds does (demands.c).
+// swarm_has_checked tells the runner that this seed has really checked a limit.
+// A test fails if none of many seeds has done so (demands.c).
 #include <inttypes.h>
 #include <stdlib.h>
 

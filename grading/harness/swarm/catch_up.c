@@ -1,6 +1,6 @@
 // catch_up.c - checks that servers catch up once their faults have ended.
 //
-// In a test with generated faults, s3 may be down for a while, as s1 and s2
+// In a test with generated faults, s3 may be down for a time, while s1 and s2
 // keep serving. When s3 returns, it has to learn what it has missed. Clients
 // are content with any server that answers, so they would never notice if s3
 // stayed behind. This file therefore *pins* a client to s3: it makes s1 and s2

@@ -20,10 +20,12 @@ enum {
     PROCESS_CLIENTS = 3,  // clients that share a process, and crash together
     REAL_CLIENTS_MAX = 6, // the most clients outside the simulation
 
-    // The rest are in ticks. An impatient client's timeout is in this range.
+    // The rest are in ticks. An impatient client's timeout is drawn from this
+    // range, and draw_timeout adds to it on a slow network.
     TIMEOUT_MIN = 8,
     TIMEOUT_MAX = 127,
-    // At the slowest drawn pace, some client begins an operation this often.
+    // Unless the clients arrive at a fixed rate, one of them begins an
+    // operation at least this often, on average.
     GAP_MAX = 3,
     // However few operations a workload can afford, a phase may last this long.
     PHASE_MIN = 32,

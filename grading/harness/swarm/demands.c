@@ -5,8 +5,8 @@
 // returned server serves". A test whose seeds never check one would pass
 // without proving anything. So each run reports both lists as *marks*: strings
 // that the simulation passes to the runner. The runner counts them over all
-// seeds, and fails the test if a demand is never checked
-// (runner/seed_targets.h).
+// seeds, and fails the test if many seeds have run and none of them has checked
+// some demand (runner/seed_targets.h).
 #include "grading/harness/check/demands.h"
 
 #include "common/runtime/world.h"

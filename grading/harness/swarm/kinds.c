@@ -307,7 +307,8 @@ static void widen(struct swarm *s, const struct fault *f)
 
 // --- Descriptions ----------------------------------------------------------
 
-// Returns the nodes' names, or one word for a set that has one.
+// Returns the nodes' names, or "all", "clients" or "servers" if the set is
+// exactly one of those.
 static struct names short_names_of(const struct swarm *s, uint64_t set)
 {
     struct names names = names_of(s->c, set);

@@ -48,10 +48,10 @@ _Static_assert(2 + METHODS_MAX + OTHERS_MAX + KINDS <= SOURCES_MAX,
 
 // --- Patterns --------------------------------------------------------------
 
-// Draws a kind of fault, in proportion to the kinds' weights. It must be
-// possible: kind_victims returns the nodes at which the lab's fault model
-// allows a kind. Each kind replaces the choice so far with a probability of its
-// weight divided by the sum up to it (reservoir sampling).
+// Draws a kind of fault, in proportion to the kinds' weights. It skips the
+// kinds that the lab's fault model allows at no server. Each kind replaces the
+// choice so far with a probability of its weight divided by the sum of the
+// weights so far (reservoir sampling).
 static enum fault_kind draw_kind(const struct swarm *s, struct random *rng)
 {
     enum fault_kind drawn = KIND_KILL;
@@ -148,7 +148,8 @@ static enum method_choice draw_method_choice(const struct fault *fault,
     return draw_chance(rng, 85) ? METHOD_CALLED : METHOD_ANY;
 }
 
-// Draws a source of any kind, with random victims, partners and timing.
+// Draws a source of any kind that has a weight, with random victims, partners
+// and timing.
 static struct source draw_source(struct swarm *s, int storm_ticks,
                                  struct random *rng)
 {
@@ -258,7 +259,7 @@ static void add_source(struct swarm *s, struct source source)
 //
 // Giving a new kind a weight would change what draw_kind returns in every seed.
 // So new kinds have `extra.percent` instead, and a random stream of their own.
-// They leave all other faults as they are.
+// They change no draw of another source.
 static void draw_extra(struct swarm *s, enum fault_kind kind, int storm_ticks)
 {
     const struct extra *extra = &kind_table[kind].extra;
@@ -307,7 +308,7 @@ static void draw_weighted(struct swarm *s, int storm_ticks)
 
 // Replaces the sources with those of this round's storm. The *published* seeds,
 // which grading uses, get no extra kinds, so that a new kind cannot change a
-// grade. Nor do tests that pace their clients themselves.
+// grade. A test that paces its clients itself gets none in any seed.
 void mix_draw(struct swarm *s, int storm_ticks)
 {
     uint64_t seed = cluster_seed(s->c);

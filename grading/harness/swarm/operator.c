@@ -10,7 +10,7 @@
 //     swarm_restart_group(s, "a1 a2 a3");  before it joins again
 //
 // The generator keeps its sets of nodes as bit masks. A stopped group is
-// removed from all of them, so it gets no new faults and need not answer.
+// removed from s->servers, so it gets no new faults and need not answer.
 #include "grading/harness/swarm/swarm_private.h"
 
 // Returns the index of the group that consists of these nodes. The test has
@@ -62,7 +62,8 @@ void swarm_stop_group(struct swarm *s, const char *nodes)
     // End only the faults of processes and sockets. Network faults stay active,
     // or a blocked message could get through just before the group stops.
     faults_end_using(s, group);
-    // Otherwise the harness would not let a group lose its majority.
+    // The harness lets a test kill the majority of a group only if the group is
+    // retired.
     cluster_retire(s->c, nodes);
     uint64_t running = nodes_running(s, group);
     for (EACH_NODE(i, running))

@@ -173,7 +173,8 @@ void swarm_outlast(struct swarm *s)
     }
     // Some labs promise to serve only if the failing servers fail completely.
     bool silent = s->promise->needs_silence;
-    // Count calls from here on, so that draw_healthy can find the busiest.
+    // Count calls from here on, so that draw_healthy can find the busiest
+    // server. The counts tell servers apart only if the calm phase below runs.
     nodes_note_activity(s, s->servers);
     // The lasting faults either follow the storm directly, or hit a calm
     // service.
@@ -251,8 +252,8 @@ static void declare_demands(const struct swarm *s)
 }
 
 // Creates the generator, and draws what holds for the whole run: the number of
-// rounds, the network and the clients' habits. Most seeds then let the service
-// warm up without faults.
+// rounds, the network and the clients' habits. If the workload paces its
+// clients itself, most seeds then let the service warm up without faults.
 struct swarm *swarm_begin(struct cluster *c,
                           const struct swarm_promise *promise,
                           struct swarm_work work)

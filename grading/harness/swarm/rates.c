@@ -25,8 +25,8 @@
 enum {
     WINDOW_TICKS = 32,  // the basic length of a window, on a fast network
     WINDOW_PERIODS = 4, // plus the time for so many operations of a client
-    // So many windows in a row must reach the rate, since a single one may only
-    // contain a backlog of answers.
+    // So many windows in a row must reach the rate, since a single one may
+    // contain only a backlog of answers.
     GOOD_WINDOWS = 2,
     ANSWERS_MIN = 8, // fewer answers in a window do not give a reliable rate
     // If more than this share of the operations gets no answer even before the

@@ -150,8 +150,8 @@ struct kind {
     bool (*is_flaky)(const struct fault *f);
 
     // Giving a new kind a weight would change what every seed draws. So a new
-    // kind sets `extra` instead. Such kinds occur only if swarm_plays_clients,
-    // and never in a seed that grading uses.
+    // kind sets `extra` instead. A storm draws such kinds only if
+    // swarm_plays_clients, and never in a seed that grading uses.
     struct extra {
         int percent; // the share of storms that have a source of this kind
         enum aim aim;
@@ -188,7 +188,9 @@ struct source {
     enum aim aim;
     enum partners partners;
     enum method_choice method_choice;
-    bool spreads;        // a method's fault hits it between all servers
+    // If this is set, a fault of one method ignores `aim` and `partners`, and
+    // affects that method on every link between servers.
+    bool spreads;
     uint64_t candidates; // the possible victims
     int mean_ticks;      // the mean length of a fault
     int mean_gap;        // the mean number of ticks between two faults
@@ -253,7 +255,8 @@ struct swarm {
     uint64_t returning;
     // Each server's count of calls at the latest nodes_note_activity.
     uint64_t earlier_calls[NAMES_MAX];
-    // How many faults each server has had that last until it is healed.
+    // The number of faults drawn so far that last until they are healed,
+    // indexed by their first victim.
     uint64_t lasting_faults[NAMES_MAX];
     // To check that certain servers have caught up, catch_up.c pins a client
     // to them: it may call no other server of their groups. This is the set of

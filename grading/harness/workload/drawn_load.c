@@ -45,7 +45,7 @@ enum {
     // OPERATION_BYTES of its value.
     PHASE_OPERATIONS = 1200,
     OPERATION_BYTES = 8 << 10,
-    PLAYED_OPERATIONS = 400, // the same for a played load
+    PLAYED_OPERATIONS = 400, // PHASE_OPERATIONS for a played load
 };
 
 // --- Drawing ---------------------------------------------------------------
@@ -81,9 +81,9 @@ static void draw_bulk(struct cluster *c, int clients, struct load_spec *spec)
     spec->keys = (unsigned)keys;
     spec->get_percent = (unsigned)swarm_draw(c, "percent of Gets", 1, 20);
     spec->append_percent = (unsigned)swarm_draw(c, "percent of Appends", 1, 20);
-    // A client begins its next operation after 0 to `rest` ticks, so after rest
-    // / 2 on average. This value limits the writes to about TICK_BYTES in a
-    // tick.
+    // A client begins its next operation after 0 to `rest` ticks, so after
+    // half of that on average. This value limits the writes to about TICK_BYTES
+    // in a tick.
     spec->rest = 2 * (clients * spec->value_bytes / TICK_BYTES);
 }
 
@@ -109,8 +109,8 @@ static void draw_small(struct cluster *c, struct load_spec *spec)
                             is_hurried ? 3 : REST_MAX);
 }
 
-// In most seeds, makes one or more clients give up early while faults are
-// active.
+// In most seeds, makes one or more clients give up early, except while the
+// generator demands answers (rely_on).
 static void draw_impatience(struct cluster *c, struct load *l)
 {
     if (!swarm_draws(c, "impatient clients", 70))
@@ -214,7 +214,8 @@ static bool begin(void *load, const char *client, int ticks)
 }
 
 // `healthy` names the servers that must answer from now on, or is NULL if none
-// must. While some must, no client gives up early.
+// must. While some must, the load chooses no short deadlines. This does not
+// affect a played load, whose timeouts the generator chooses.
 static void rely_on(void *load, const char *healthy)
 {
     struct load *l = load;

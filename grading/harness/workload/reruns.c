@@ -5,7 +5,7 @@
 //
 // The two halves of this file are independent. The first serves operations.c,
 // whose scripted tests know which value to expect. The second serves
-// violation.c, whose tests make random operations and have only their history.
+// violation.c, which has only a history of the operations.
 #include "grading/harness/workload/reruns.h"
 
 #include <string.h>
@@ -126,16 +126,17 @@ char *reruns_find_in_value(const char *client, struct slice expected,
 
 // --- For a history ----------------------------------------------------------
 //
-// In a history, each written text is unique. So whatever precedes an Append's
-// text in a value is the value that the Append ran on. A Get that returns
-// "p;a;a;" shows that "a;" ran on "p;", and again on "p;a;".
+// If only one Append writes a text, then whatever precedes that text in a value
+// is the value that the Append ran on. A Get that returns "p;a;a;" shows that
+// "a;" ran on "p;", and again on "p;a;".
 //
 // An operation's `argument` is the text that it writes, and its `result` is the
 // value that it found. An Append returns the value before it.
 
-// Finds `text` in `value`, from offset *at on, and sets *at to its offset. All
-// written texts end in the same terminator, as in "c1.7;". A match counts only
-// at the start or after a terminator, so that "a;" is not found in "ba;".
+// Finds `text` in `value`, from offset *at on, and sets *at to its offset. The
+// last byte of `text` counts as a terminator, since all texts that load.c
+// writes end in the same byte, as in "c1.7;". A match counts only at the start
+// or after a terminator, so that "a;" is not found in "ba;".
 static bool find_text(struct slice value, struct slice text, size_t *at)
 {
     size_t offset = 0;
@@ -220,8 +221,6 @@ static bool find_rerun(const struct linear_history *history,
            add_run(rerun, &has_first, append->result);
 }
 
-// Only the operations in `explanation` are candidates: those that the checker
-// has found to contradict each other.
 bool reruns_find_in_history(const struct linear_history *history,
                             const struct linear_explanation *explanation,
                             struct rerun *out)

@@ -171,8 +171,8 @@ bool violation_check_briefly(struct cluster *c, struct linear_history *h)
     struct linear_report report;
     if (linear_check(h, &brief, &report) != LINEAR_NO_ORDER)
         return report.verdict == LINEAR_YES;
-    // Save the history for the command `linear`. The runs that a search starts
-    // from a snapshot (world_repeats) keep no logs.
+    // Save the history for the command `linear`. Simulated runs that start from
+    // a snapshot (world_repeats) keep no logs.
     FILE *file = world_repeats() ? NULL : fopen("log/history", "we");
     if (file != NULL) {
         linear_write(file, h);

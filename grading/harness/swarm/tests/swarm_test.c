@@ -55,7 +55,7 @@ static struct cluster_role roles[] = {
     {.name = NULL},
 };
 
-// The service keeps this promise, since it demands answers only while s1 is
+// The service keeps this promise, which demands answers only while s1 is
 // healthy.
 static const struct swarm_promise kept_promise = {
     .groups = {{"s1", SWARM_ALL}, {"s2 s3 s4", SWARM_MAJORITY}},
@@ -151,8 +151,8 @@ static int count_down(struct cluster *c)
 
 // --- Promises that are kept --------------------------------------------------
 
-// After a run with every kind of fault, the flags of the network must be reset,
-// and all servers must be running again.
+// After a run that allows every kind of fault, the flags of the network must be
+// reset, and all servers must be running again.
 static void all_faults_end(struct cluster *c)
 {
     swarm_run(c, &kept_promise, start(c, EVERYTHING));

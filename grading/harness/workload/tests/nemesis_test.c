@@ -9,12 +9,14 @@
 //
 //     s1 s2 s3   the servers that suffer the faults
 //     center     stands for a node that all servers need, like a view service
-//     c1         calls only s1, so its answer shows if a fault lies between
+//     c1         calls only s1, so its answer shows whether it can reach s1
 //
-// A fault must be allowed twice, by ALLOW_ flags: in the servers' *fault
-// model*, which a lab would define, and in spec.allows. Among these kinds, each
-// seed selects a few, so every test runs with many seeds. With spec.every_kind,
-// nemesis_run ends with one fault of each kind that the seed has left out.
+// A kill, a pause or a partition must be allowed twice, by ALLOW_ flags: in the
+// servers' *fault model*, which a lab would define, and in spec.allows. Lost
+// and delayed messages need only ALLOW_LOSS in the fault model. Each seed
+// selects a few of the allowed kinds, so every test runs with many seeds. With
+// spec.every_kind, nemesis_run ends with one fault of each kind that the seed
+// has left out.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
