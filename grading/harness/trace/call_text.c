@@ -123,8 +123,8 @@ static void hide_fields(struct style *style, const struct timeline *run,
     const char **next = style->hidden;
     *next++ = style->kind;
     *next++ = style->caller;
-    // If clients have sessions, the test is about a service on top of Paxos,
-    // and Paxos's garbage collection is beside the point.
+    // If clients have sessions, the test is about a service and not about
+    // Paxos itself, so Paxos's garbage collection is beside the point.
     if (run->sessions.count > 0)
         *next++ = "px.Request.done";
     for (size_t i = 0; i < ALWAYS_HIDDEN; i++)
@@ -164,8 +164,9 @@ static char *print_tersely(const struct timeline *run, const struct printer *p,
     hide_fields(&style, run, item, items_max > 0);
     prefer_focus(&style, run);
     struct printing contents;
-    // `begin` is the call's first item. If a server made the call, zeros and
-    // empty lists are shown, because they can reveal a field that was not set.
+    // `begin` is the call's first item. If a server made the call, empty lists
+    // and the request's zeros are shown. They can reveal a field that the
+    // sender has not set.
     size_t begin = run->items[item].begin;
     bool is_by_server =
         begin != NO_ITEM && !run->is_client[run->items[begin].step->node];

@@ -58,7 +58,6 @@ size_t call_reply(const struct call *call)
     return call->reply != NO_ITEM ? call->reply : call->lost_reply;
 }
 
-// Returns whether the server of `request` made `call` while handling it.
 bool call_is_made_during(const struct call *call, const struct call *request)
 {
     return call->source == request->target && call->send != NO_ITEM &&
@@ -72,8 +71,6 @@ bool call_has_fault(const struct timeline *run, const struct call *call)
            timeline_is_injected(run, call->lost_reply);
 }
 
-// Returns whether the connection closed without a reply, soon after the handler
-// began.
 bool call_is_closed_at_once(const struct timeline *run, const struct call *call)
 {
     return call->ran < call->end && call->end != NO_ITEM &&
@@ -86,7 +83,6 @@ bool call_is_by_client(const struct timeline *run, const struct call *call)
     return run->is_client[run->items[call->send].step->node];
 }
 
-// Returns the item at which the call takes effect.
 size_t call_effect(const struct call *call)
 {
     return call_is_late(call) ? call->ran : call->send;
@@ -158,8 +154,8 @@ static void add_to_call(struct timeline *run, size_t i, struct call *call)
     case TRACE_PHASE_REPLY_IN:
         if (traits->is_lost)
             call->lost_reply = i;
-        // A lost or late reply does not end the call. If the fault hit it at
-        // the server, it has not traveled, and so gets no arrow.
+        // A lost reply does not end the call. If it is lost at the server, no
+        // earlier item has sent it, so its arrow begins at this item.
         if (traits->is_fault) {
             item->from = at_server ? NO_ITEM : call->reply;
             return;

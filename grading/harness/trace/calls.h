@@ -119,15 +119,16 @@ bool call_is_late(const struct call *call);
 // request, which may have been sent long before, and otherwise `send`.
 size_t call_effect(const struct call *call);
 
-// Returns whether the connection closed without a reply, soon after the
-// handler began.
+// Returns whether the handler began, and the connection then closed without a
+// reply, within 20 ms of the request's sending.
 bool call_is_closed_at_once(const struct timeline *run,
                             const struct call *call);
 
 // Returns the item with the server's reply, even a lost one, or NO_ITEM.
 size_t call_reply(const struct call *call);
 
-// Returns whether fault injection lost or delayed the request or the reply.
+// Returns whether fault injection lost the request or the reply, or made the
+// request late. A loss that a partition explains does not count.
 bool call_has_fault(const struct timeline *run, const struct call *call);
 
 // Returns whether the server of `request` made `call` while handling it.

@@ -2,10 +2,10 @@
 // then the calls that its server was stuck with, and so on. timeline_init calls
 // chain_find, and chain_text.c prints the result. This *chain* has two *links*:
 //
-//     c1 asks s1: Append {key: "a", value: "2"}
-//         since 1204 ms: it has arrived, and has no answer yet
-//       meanwhile s1 asks s2: Update {view: 2, number: 7}
-//           103 times since 1210 ms: {done: false, stale: true}
+//     c1 asks s1: Append("a", "2", sequence 1)
+//         since 1204 ms: arrived, no reply
+//       meanwhile s1 asks s2: Update(view 2, number 7)
+//           103 times since 1210 ms: done false, stale true
 //
 // The search looks at *streams* (streams.h). A stream is all calls of one
 // method from one caller to one server, such as the Updates from s1 to s2. A

@@ -4,10 +4,10 @@
 // These calls form a chain. It begins with the calls of the client that the
 // test waited for, and continues below each call with those of its server:
 //
-//     c1 asks s1: Append {key: "a", value: "2"}
-//         since 1204 ms: it has arrived, and has no answer yet
-//       meanwhile s1 asks s2: Update {view: 2, number: 7}
-//           103 times since 1210 ms: {done: false, stale: true}
+//     c1 asks s1: Append("a", "2", sequence 1)
+//         since 1204 ms: arrived, no reply
+//       meanwhile s1 asks s2: Update(view 2, number 7)
+//           103 times since 1210 ms: done false, stale true
 //
 // Each pair of lines is a *link*. It holds the latest calls of one method from
 // one caller to one server, as far as they all failed (streams.h), so a

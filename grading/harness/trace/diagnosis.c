@@ -231,9 +231,9 @@ static void check_holder(struct diagnosis *d, const struct story_stack *thread)
 
 // --- Calls ------------------------------------------------------------------
 
-// Reports a message that contains freed memory. The runtime overwrites freed
-// memory with the text POSTMORTEM_FREED, so this searches the nodes' events
-// (the items with a `step`) for that text.
+// Reports a message that contains bytes of a released request or reply. A debug
+// build overwrites those with POSTMORTEM_FREED (common/rpc/released.h), so this
+// searches the nodes' events (the items with a `step`) for that text.
 static void check_freed(struct diagnosis *d)
 {
     for (size_t i = 0; i < d->run->item_count && d->count < PROBLEMS_MAX; i++) {

@@ -7,7 +7,7 @@
 // 2. A mutex was left locked, or keeps other threads waiting.
 // 3. A handler is still running after its caller's deadline.
 // 4. A thread keeps computing, or holds a mutex while it waits.
-// 5. A node has sent a message with freed memory in it.
+// 5. A node has sent bytes of a request or reply that was already released.
 //
 // The terminal and the page show the same text.
 #ifndef GRADING_TRACE_DIAGNOSIS_H

@@ -105,7 +105,7 @@ static void draw_arrow(const struct lanes *l, const struct item *item,
 }
 
 // Prints text such as "asks Say #7 {...}", truncated to the line's width. #7 is
-// the seventh call of that method from that caller.
+// the seventh call of that method from that caller to reach that server.
 static void print_text(const struct lanes *l, const struct item *item)
 {
     const struct printer *p = l->printer;

@@ -123,8 +123,8 @@ void page_put_header(const struct page *page, const char *dir,
 // Writes the calls that were stuck when a wait timed out (chain.h). Each *link*
 // is a request and its outcome, and is indented below the link that waits for
 // it. A link with `beside` is the previous link's request to another node, so
-// only its outcome is written. A click on a request leads to its row in the
-// first diagram, whose id is "v0-" and the index of the event.
+// only its outcome is written. A request links to "#v0-ITEM", where ITEM has
+// sent it. On a click, page.js selects the row that shows that item.
 static void put_chain(const struct page *page)
 {
     const struct timeline *run = &page->run;

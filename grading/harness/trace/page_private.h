@@ -81,7 +81,7 @@ enum {
     ROW_LINE = 15, // the height of a line of text, in pixels
 };
 
-// Writes a title and the message of `item`, in as many lines as they need.
+// Writes a title and the message of `item`, wrapped into at most seven lines.
 // Unless `before` is NO_ITEM, marks the fields that differ from that item's.
 void row_text_put(const struct page *page, struct text_box *box,
                   const char *title, size_t item, size_t before);

@@ -28,7 +28,8 @@
 #include "grading/harness/trace/relevance.h"
 
 enum {
-    // A series costs this much more for each similar one with a better rank.
+    // A server's series costs this much more for each similar one with a better
+    // rank and the same reply. repeat_cost has the other cases.
     REPEAT_COST = 2,
 };
 

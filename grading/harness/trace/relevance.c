@@ -249,7 +249,8 @@ static bool is_counted(const struct timeline *run, const struct call *call)
 
 // Returns whether the call is *in focus*, which means one of these:
 //
-//   - It carries one of the check's values, or a log slot that held one.
+//   - It carries one of the check's values, or of its keys if the check has no
+//     values. A call about a related log slot counts too (evidence.h).
 //   - The check counts the calls of its method.
 //   - A client made it for an operation of the focus.
 //   - A server made it while it handled the failed attempt.

@@ -34,7 +34,8 @@ struct survey {
     struct timeline *run;
     struct streams streams; // tells which calls have failed
     // What the failed check was about: its keys, and its values along with
-    // their slots in a replicated log. They come from run->focus.
+    // their slots in a replicated log. They come from run->focus. If that has
+    // no values, `values` holds the keys instead.
     struct evidence keys;
     struct evidence values;
     struct method *methods; // ends with an unused entry; owned

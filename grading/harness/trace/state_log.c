@@ -5,15 +5,18 @@
 // A *state* is the reply of one service's Status method on one node. The file
 // log/.states (seeds/states.h) has a record with the whole state each time that
 // it changes. To keep the page small, the output has only the fields that have
-// changed. If the field `view` of service Pb on s1 has become 3 by event 17,
-// the output has this *change*:
+// changed. It is an array of *changes*, in order of time:
 //
-//     [17,"s1","Pb","view",[{"fields":[],"text":"3"}]]
+//     [ITEM, NODE, SERVICE, FIELD, [VALUE, ...]]
+//     [42, "s1", "ServerInspect", "keys", [{"fields": [], "text": "3"}]]
 //
-// The last element is a list, since a field may be repeated. The first is the
-// index of an *item* of the timeline: an event or a test action. This file
-// replays the records alongside the items, and prints the accumulated changes
-// at each item that the page shows.
+// ITEM is the index of an *item* of the timeline: an event or a test action.
+// The page omits some items, so a change is listed at the first shown item that
+// is not earlier than the change.
+//
+// A repeated field has a VALUE for each element. If a value is a message, its
+// `fields` say where each of its fields lies in `text`, as [NAME, BEGIN, END].
+// The FIELD "" holds a note on the node, such as "dead".
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -208,20 +211,8 @@ static void print_changes(struct states *states, struct state *state)
     }
 }
 
-// Prints the changes of state of the run in `dir` as a JSON array, in order of
-// time. Each element gives the new value of one field of a Status reply:
-//
-//     [ITEM, NODE, SERVICE, FIELD, [VALUE, ...]]
-//     [42, "s1", "ServerInspect", "keys", [{"fields": [], "text": "3"}]]
-//
-// ITEM is an index into the run's items. The page omits some items, so a change
-// is listed at the first shown item that is not earlier than the change.
-//
-// A repeated field has a VALUE for each element. If a value is a message, its
-// `fields` say where each of its fields lies in `text`, as [NAME, BEGIN, END].
-// The FIELD "" holds a note on the node, such as "dead".
-//
-// A missing or damaged file ends the array early.
+// Replays the records alongside the items. A missing or damaged file ends the
+// array early.
 void state_log_print(const struct page *page, const char *dir)
 {
     const struct timeline *run = &page->run;

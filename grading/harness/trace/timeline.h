@@ -81,9 +81,11 @@ struct timeline {
     struct focus focus;
     // The few faults that make the run fail, if a tool has narrowed them down.
     struct chosen chosen;
-    const char *program; // the nodes' executable; NULL if it has changed
-    int64_t end_ns;      // later events have no part in the failure
-    bool has_waited;     // the test has failed because a wait timed out
+    // The nodes' executable. It is NULL if the file is unknown or has changed,
+    // or if the user hides the nodes' logs.
+    const char *program;
+    int64_t end_ns;  // later events have no part in the failure
+    bool has_waited; // the test has failed because a wait timed out
 
     // These describe what happened.
     struct story_step *steps; // the nodes' events, in causal order

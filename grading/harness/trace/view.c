@@ -6,10 +6,10 @@
 // a vertical *lane*. To save space, the items of a quick call share one row:
 //
 //     item                            row   c1    s1
-//     0  c1 sends a request            0     |---->|
-//     1  the request arrives at s1     0     |<----|
+//     0  c1 sends a request            0     |     |
+//     1  the request arrives at s1     0     |---->|
 //     2  s1 sends the reply            0     |     |
-//     3  the reply arrives at c1       0     |     |
+//     3  the reply arrives at c1       0     |<----|
 //     4  the test kills s1             1     |     #
 //
 // One item of each row *owns* it; in row 0, that is item 1. So v->rows, which

@@ -30,7 +30,7 @@
 #include "grading/harness/trace/diagnosis.h"
 #include "grading/harness/trace/tests/fixture.h"
 
-// The fixture has two methods. add_call and add_request use Say, whose types
+// These tests call two methods. add_call and add_request use Say, whose types
 // are known. add_call_between uses Ask, whose fields print by number. The tests
 // write messages in protobuf's encoding:
 //

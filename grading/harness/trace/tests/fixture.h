@@ -61,7 +61,8 @@ void add_action(struct fixture *f, const char *text, enum fact_kind kind,
 void add_event(struct fixture *f, int node, enum trace_kind kind, uint64_t id,
                const char *body);
 // Adds one event of a call from `source` to `target`. The method is
-// Strange.Ask, whose fields the printer can show only by number.
+// Strange.Ask, whose fields the printer shows by number, unless the test has
+// loaded the types of things.proto.
 void add_event_between(struct fixture *f, int node, enum trace_kind kind,
                        int source, int target, uint64_t id, const char *body);
 

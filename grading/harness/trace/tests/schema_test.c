@@ -31,9 +31,9 @@ enum {
 
 #define THINGS "grading/harness/trace/tests/things"
 
-// This is an encoded things.Thing with each kind of field. The tests depend
-// only on its last bytes: `colours` is GREEN and the undeclared value 7, and
-// then an undeclared field 22 has the value 4.
+// This is an encoded things.Thing with each kind of field. The tests expect a
+// particular text only for its last bytes: `colours` is GREEN and the
+// undeclared value 7, and then an undeclared field 22 has the value 4.
 static const char thing[] =
     "\x08\x7f\x10\x03\x18\x09\x21"
     "12345678\x2d\x01\x01\xc1\x3f\x31"
