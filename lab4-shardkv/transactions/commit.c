@@ -7,7 +7,7 @@
 // replied (Confirm).
 //
 // coordinator.c calls the first function, and the recovery thread calls the
-// second. commit.h has their contracts and the rules that comments cite.
+// second. commit.h has their contracts and rules.
 #include "lab4-shardkv/transactions/commit.h"
 
 #include <stdbool.h>

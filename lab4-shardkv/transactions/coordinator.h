@@ -38,8 +38,8 @@ struct coordinator {
     const _Atomic uint64_t *votes_clock;
 };
 
-// Runs a client's transaction: puts Begin into the log, and calls commit_decide
-// if other groups have to vote. It retries if an older one aborts it (X5).
+// Runs a client's transaction: logs a Begin, and calls commit_decide if other
+// groups have to vote. Retries if an older transaction aborts the attempt (X5).
 //
 // Returns the answer (owned), or NULL if the outcome is unknown. The client
 // need not wait for phase two: the participants' keys are locked until they

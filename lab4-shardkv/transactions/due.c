@@ -78,7 +78,8 @@ static void look_for_forgotten(struct due *d, const struct txns *t,
     // SOLUTION END
 }
 
-// A wounded subtransaction blocks an older one, so it is a stray without delay.
+// A wounded subtransaction blocks an older one. So it is a stray as soon as
+// this server's `delay_ms` has passed, without waiting for DUE_STRAY_TICKS.
 static void look_at_subtxn(struct due *d, const struct txns *t,
                            const Txn__Subtransaction *subtxn)
 {

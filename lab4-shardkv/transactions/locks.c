@@ -7,7 +7,7 @@
 //
 // txns.c passes each new subtransaction to locks_arrive, and calls locks_wake
 // after it has freed locks. A Get or Put of a locked key waits in the same way;
-// see the last section. locks.h has the rules that comments cite.
+// see the last section. locks.h has the contracts and rules.
 #include "lab4-shardkv/transactions/locks.h"
 
 #include <stdlib.h>

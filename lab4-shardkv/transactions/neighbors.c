@@ -48,7 +48,7 @@ struct group_record {
     size_t misses[CONFIG_SERVERS_MAX];    // by server: misses in a row
     uint64_t replies[CONFIG_SERVERS_MAX]; // by server: all replies so far
     int64_t avoid_until_ms;               // when to return to the first server
-    int64_t rest_until_ms;                // if silent, not called until then
+    int64_t rest_until_ms;                // if silent, `rests` until then
     int64_t slow_until_ms;                // until then, timeouts are doubled
     int64_t streak_start_ms; // when the current series of misses began
     int64_t streak_end_ms;   // when it ends, unless another call is missed

@@ -25,7 +25,7 @@ struct node;
 
 enum {
     NEIGHBORS_AVOID_TICKS = 400, // how long a server that has failed is avoided
-    NEIGHBORS_REST_TICKS = 12,   // how long a silent group is not called
+    NEIGHBORS_REST_TICKS = 12,   // how long recovery skips a silent group
 };
 
 // What is known of a group at the beginning of a call.
@@ -35,7 +35,7 @@ struct neighbor {
     size_t turn;               // the server's index, modulo the group's size
     size_t failures;           // consecutive failed calls to the group
     bool is_silent;            // all of its servers have failed
-    bool rests;                // skip the group for now (neighbors_rest)
+    bool rests;                // recovery skips the group (neighbors_rest)
     int64_t tick_ms;           // the unit of this call's timeout
     uint64_t replies;          // how often that server has replied so far
 };

@@ -5,10 +5,11 @@
 // group gets the whole transaction, so most functions here take a `gid` and
 // skip the operations of other groups.
 //
-// The group's state machine (txns.h) calls these functions while it applies a
-// log entry. They know nothing of locks: the caller makes sure that no other
-// transaction holds the keys. `shards` is the group's data, and shards_kv
-// returns the shard of a key, or NULL if the group does not serve it.
+// The group's state machine (txns.h) reads and writes keys through this file
+// while it applies a log entry. These functions know nothing of locks: the
+// caller makes sure that no other transaction holds the keys. `shards` is the
+// group's data, and shards_kv returns the shard of a key, or NULL if the group
+// does not serve it.
 #include "lab4-shardkv/transactions/ops.h"
 
 #include <assert.h>

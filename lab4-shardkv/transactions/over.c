@@ -3,8 +3,8 @@
 // A Prepare may arrive after the Finish of its attempt, and must then lock
 // nothing. So txns.c calls these functions for each Prepare and Finish. An
 // attempt is named by the `gid` of its coordinator group, and by a `count` that
-// this group assigns. That group's *low-water mark* is a count below which all
-// its attempts have ended.
+// the coordinator group assigns. That group's *low-water mark* is a count below
+// which all its attempts have ended.
 //
 // The state has a record for each coordinator group (Coordinator in log.proto).
 // over.h has the contracts.

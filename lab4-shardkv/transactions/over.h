@@ -1,7 +1,8 @@
 // over.h - remembers ended transactions, so that late messages do nothing.
 //
 // An attempt is named by the `gid` of its coordinator group, and by a `count`
-// that this group assigns. These functions are part of the core (txns.h).
+// that the coordinator group assigns. These functions are part of the core
+// (txns.h).
 //
 // A *participant* is any other group with keys of the transaction. A Prepare
 // asks it to lock them, and its record of the attempt is a *subtransaction*.

@@ -6,7 +6,7 @@
 // roles it keeps a *subtransaction* (`subtxn`) for each attempt in progress.
 //
 // apply.c calls these functions at each server of the group, one entry at a
-// time. txns.h has their contracts and the rules that comments cite.
+// time. txns.h has their contracts and rules.
 #include "lab4-shardkv/transactions/txns.h"
 
 #include <stdlib.h>

@@ -2,10 +2,10 @@
 // machine of a group's transactions.
 //
 // Each try of a transaction is an *attempt*. Its *number*, such as 1.17, has
-// the gid of its coordinator group and a `count` that this group assigns. Each
-// group with keys of the attempt keeps its share as a *subtransaction*, which
-// holds its locks or waits for them. A *ticket* names the thread that waits for
-// a subtransaction's answer.
+// the gid of its coordinator group, and a `count` that the coordinator group
+// assigns. Each group with keys of the attempt keeps its share as a
+// *subtransaction*, which holds its locks or waits for them. A *ticket* names
+// the thread that waits for a subtransaction's answer.
 //
 // The helpers are in subtxns.c, answers.c (sessions) and ends.c (decisions).
 #ifndef LAB4_TXN_TXNS_PRIVATE_H

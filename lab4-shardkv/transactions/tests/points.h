@@ -1,8 +1,10 @@
 // points.h - the points of each section of the assignment on transactions.
 //
 // Each row has a part, a section of assignment.md, its points, and the forms of
-// the lab that it counts in. Every graded test names its section, and the tests
-// of a section share its points by weight (grading/harness/check/graded.h).
+// the lab that it counts in. The end of graded-tests.md says which heading a
+// section's id, such as "1.6", stands for. Every graded test names its section,
+// and the tests of a section share its points by weight
+// (grading/harness/check/graded.h).
 //
 // A lab has a *guided* form, in which students fill in given files, and an
 // *open* form, in which they design the protocol. FORM_BOTH counts in either.

@@ -23,8 +23,8 @@
 // entry frees its keys; expect checks the latest answer.
 //
 // unit_rule names the section of assignment.md that the following checks
-// enforce, for the failure report. The codes in the headings, such as X3, are
-// rules in the headers.
+// enforce, for the failure report; graded-tests.md lists the sections by id.
+// The codes in the headings below, such as X3, are rules in the headers.
 #include <stdlib.h>
 #include <string.h>
 
@@ -443,7 +443,7 @@ static void the_coordinator_group_votes_once(void *arg)
     fixture_end();
 }
 
-// The tests of the participant alone call neither votes_decide nor txns_decide.
+// This test and the next call neither votes_decide nor txns_decide.
 static void a_participant_keeps_its_promise(void *arg)
 {
     fixture_begin();
@@ -1007,8 +1007,8 @@ static void finished_transactions_are_forgotten(void *arg)
     fixture_end();
 }
 
-// Group 2 was shut down for a while, so the coordinator group confirmed the end
-// for it. Then group 2 receives the Prepare for key 3.
+// Group 2 was shut down for a while, so the coordinator group confirmed the
+// abort on its behalf. Then group 2 receives the Prepare for key 3.
 static void prepare_too_late(enum client client)
 {
     unsigned begun = begin(client, 1, "1=a 3=a");
