@@ -429,7 +429,7 @@ static void judge_failure(struct trial *t, TestResult *result, double limit_s)
         failed(t, find_finding(result), VERDICT_FAIL,
                crash_explain(&page->crash, message));
     t->exit_status = status;
-    t->signal = crash_signal(message);
+    t->signal = t->verdict == VERDICT_FAIL ? crash_signal(message) : 0;
     if (t->verdict == VERDICT_FAIL)
         t->cause = find_cause(result);
     if (t->verdict == VERDICT_FAIL && tr_rtype(result) == CK_ERROR)

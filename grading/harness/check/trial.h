@@ -32,7 +32,7 @@ struct trial {
     bool waited;        // it has failed only since it waited too long
     bool could_observe; // see unit_observes (scenario.h)
     int exit_status;    // of a test's process that has exited early; else 0
-    int signal;         // that has ended the test's process; else 0
+    int signal;         // that ended it, except at a timeout; else 0
     char *to_do; // owned; "II job_request" is not implemented; NULL: all is
     bool hides_wrong_answer;    // that function returned, and a client got one
     struct trial_rule rule;     // of the check that failed: rule.h

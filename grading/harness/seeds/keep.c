@@ -191,7 +191,7 @@ static void add_nodes_output(const char *output_path, const char *folder,
     char *log_path = xasprintf("%s/nodes", log_folder);
     folder_make(log_folder); // the test's cluster may have created it
     rename(output_path, log_path);
-    if (trial->verdict != VERDICT_PASS && trial->signal != 0) {
+    if (trial->signal != 0) {
         char *report = read_crash_report(log_path);
         char *message = xasprintf("%s\n%s", trial->message, report);
         free(trial->message);

@@ -74,6 +74,8 @@ START_TEST(a_search_ends_at_its_limit)
     ck_assert_int_eq(sleeping_search.verdict, VERDICT_PASS);
     ck_assert_str_eq(spinning_search.message,
                      "the search is not done after 0.25 s, its limit");
+    // The harness kills the search, which must not look like a crash.
+    ck_assert_int_eq(spinning_search.signal, 0);
 }
 END_TEST
 
