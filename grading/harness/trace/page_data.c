@@ -129,7 +129,7 @@ static void put_event(const struct page *page, size_t i)
     if (item->step != NULL) {
         fprintf(page->out, ",\"node\":%d,\"kind\":\"%s\"",
                 page->json_nodes[item->step->node],
-                timeline_traits(item)->word);
+                timeline_traits(item)->name);
         put_clock(page, item->step->event);
     }
     if (item->step != NULL && timeline_is_call(item)) {

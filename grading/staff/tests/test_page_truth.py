@@ -102,14 +102,14 @@ def check_messages(page, notes):
     requests, replies = carried(notes)
     sent, arrived = (
         Counter((page.caller(e), e["method"], e["bytes"]) for e in page.of_kind(kind))
-        for kind in ("asks", "gets")
+        for kind in ("send", "receive")
     )
     assert arrived and not arrived - requests and not requests - sent
     given, taken = (
-        Counter(e["bytes"] for e in page.of_kind(kind)) for kind in ("replies", "ok")
+        Counter(e["bytes"] for e in page.of_kind(kind)) for kind in ("reply", "answer")
     )
     assert taken and not taken - replies and not replies - given
-    for e in page.of_kind("asks", "replies"):
+    for e in page.of_kind("send", "reply"):
         sizes = [int(n) for n in re.findall(r"(\d+) bytes\)", e["text"])]
         assert (
             e["bytes"] <= 512
@@ -151,15 +151,9 @@ def check_losses(page, cuts, trace):
         re.findall(r"(?m)^(lose-request|lose-reply|late) (\S+)>([^:]+):(\S+) #", trace)
     )
     shown, unexplained = Counter(), Counter()
-    for e in page.of_kind("LOST", "LATE"):
-        kind = (
-            "late"
-            if e["kind"] == "LATE"
-            else "lose-reply"
-            if e["text"].startswith("the reply")
-            else "lose-request"
-        )
-        key = kind, page.caller(e), e["to"], e["method"]
+    faults = dict(lost_request="lose-request", lost_reply="lose-reply", late="late")
+    for e in page.of_kind(*faults):
+        key = faults[e["kind"]], page.caller(e), e["to"], e["method"]
         shown[key] += 1
         # Within one instant, the page puts the harness's steps first.
         first, time = e["call"], page.events[e["call"]]["time"]
@@ -180,7 +174,7 @@ def check_bands(page, cuts, changes):
         if page.events[i]["node"] is None:
             assert all({a, b} & marked for a, b in links if {a, b} <= lanes)
             assert marked <= {node for link in links for node in link}
-    for e in page.of_kind("asks", "gets", "replies", "ok", "log"):
+    for e in page.of_kind("send", "receive", "reply", "answer", "log"):
         assert e["node"] not in page.marked("dead", e["i"])
     end = max(page.events)
     died = {
@@ -199,7 +193,7 @@ def check_bands(page, cuts, changes):
 def test_a_page_shows_what_the_simulator_did(lab, test, seed, out):
     path = show(lab, test, f"SEED={seed + 1}", f"SIM_NOTES_TO={out}")
     page = Page(path)
-    starts = {e["node"] for e in page.of_kind("starts")}
+    starts = {e["node"] for e in page.of_kind("start")}
     if (
         page.is_cut_short
         or {e["node"] for e in page.events.values()} - {None} != starts
