@@ -34,14 +34,11 @@ from grading.gradebook.reports.shown_grades import (
     save,
 )
 from grading.gradebook.scoring.overrides import EXCUSED
-from grading.gradebook.scoring.points import MANUAL_MISSING
 from grading.support import disk_space, record, terminal
 from grading.support.text import clean
 
 LOG = "changes.log"
 LISTED_MAX = 2  # if more changes have one cause, a terminal shows only their number
-# The doubt while manual points are being entered, which is not worth announcing.
-NOT_ENTERED = MANUAL_MISSING.format("")
 # The cause of a change if an earlier release stored the grade without its inputs.
 UNKNOWN_CAUSE = "rule corrections in this release, or edits since the last report"
 # What messages call an input, if its key in ShownGrade.facts is too terse.
@@ -165,8 +162,9 @@ def first_changed_fact(old: ShownGrade, new: ShownGrade) -> str:
 
 
 def change_of_doubt(old: ShownGrade, new: ShownGrade) -> str:
-    """Describes a doubt that has arisen or ended; "" if there is no such doubt."""
-    if new.doubt == old.doubt or NOT_ENTERED in new.doubt:
+    """Describes a doubt that has arisen or ended; "" if there is no such doubt. Missing
+    manual points are normal while the staff enter them, and are not announced."""
+    if new.doubt == old.doubt or new.awaits_manual_points:
         return ""
     if new.doubt:
         return f"now in doubt ({new.doubt})"

@@ -62,6 +62,8 @@ class ShownGrade:
     # The identifiers_of() the doubts that `confirm` would have settled.
     confirmable: list[str] = dataclasses.field(default_factory=list, compare=False)
     overrides: list[ShownOverride] = dataclasses.field(default_factory=list)
+    # Whether the first doubt is that manual points are missing.
+    awaits_manual_points: bool = dataclasses.field(default=False, compare=False)
 
     @property
     def doubt(self) -> str:
@@ -279,9 +281,14 @@ def format_grade(book: Book, grade: Grade) -> ShownGrade:
     else:
         points = format_points(score.parts, score.manual_items, grade.points)
         maximum = format_number(score.maximum)
-    confirmable = identifiers_of(grade.confirmable_doubts)
     return ShownGrade(
-        name, points, maximum, inputs_of(book, grade), confirmable, overrides_of(grade)
+        name,
+        points,
+        maximum,
+        inputs_of(book, grade),
+        identifiers_of(grade.confirmable_doubts),
+        overrides_of(grade),
+        bool(grade.doubts) and grade.doubts[0].awaits_manual_points,
     )
 
 

@@ -218,7 +218,11 @@ def unknown_total_doubt(grade: Grade) -> Doubt | None:
     """Returns a doubt if the total is unknown."""
     assert grade.result is not None and grade.score is not None
     text = points.why_withheld(grade.result, grade.score)
-    return Doubt(text) if text else None
+    if not text:
+        return None
+    is_tested = points.is_decided(grade.result, grade.score) and not grade.score.gaps
+    lacks_manual_points = bool(grade.score.missing_manual_items)
+    return Doubt(text, awaits_manual_points=is_tested and lacks_manual_points)
 
 
 def manual_points_doubt(grade: Grade) -> Doubt | None:
@@ -226,7 +230,7 @@ def manual_points_doubt(grade: Grade) -> Doubt | None:
     differ."""
     has_total = any(decision.sets_total for decision in grade.decisions)
     if grade.applied.manual_differs and not has_total:
-        return Doubt(doubts.MANUAL_DIFFERS)
+        return Doubt(doubts.MANUAL_DIFFERS, awaits_manual_points=True)
     return None
 
 

@@ -334,6 +334,7 @@ class Doubt:
     untimed_label: str = ""  # an attempt whose upload time would resolve the doubt
     effects: tuple[Effect, ...] = ()  # of the outdated entries that set points
     meanings: tuple[Meaning, ...] = ()  # the totals that the instructor chooses from
+    awaits_manual_points: bool = False  # manual.csv lacks a row
 
 
 @dataclasses.dataclass(eq=False)

@@ -5,7 +5,8 @@ import os
 import pytest
 
 from grading.gradebook.reports import changes, shown_grades
-from grading.grader.tests.builders import read, write
+from grading.gradebook.scoring.grades import Doubt
+from grading.grader.tests.builders import a_book, a_result, read, write
 
 DOUBT = "late.csv:3 may be outdated"
 EXPORT_AGAIN = "export again: "
@@ -61,9 +62,13 @@ def test_a_first_grade_after_an_export_asks_for_a_new_export(announce):
     assert announce(ann="", bob="").startswith(EXPORT_AGAIN)
 
 
-def test_manual_points_that_are_not_entered_yet_are_not_announced(announce):
-    announce(ann="manual.csv lacks style, report")
-    assert announce(ann="manual.csv lacks report") == ""
+@pytest.mark.parametrize("is_manual", [True, False])
+def test_only_missing_manual_points_are_not_announced(place, capsys, is_manual):
+    book = a_book(place, [a_result("ann", "Ann", "1")])
+    (grade,) = book.grades.values()
+    grade.doubts = [Doubt(DOUBT, awaits_manual_points=is_manual)]
+    changes.announce(place, shown_grades.format_grades(book), "", "")
+    assert (DOUBT in capsys.readouterr().out) is not is_manual
 
 
 @pytest.mark.parametrize("facts", [{}, {"open": ""}])

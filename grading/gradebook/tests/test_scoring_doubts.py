@@ -267,6 +267,18 @@ def test_a_total_settles_only_the_one_attempt_that_can_count():
     assert outcome(*unknown, entry("attempt", "b"), attempt="best") == 5
 
 
+def test_a_doubt_says_whether_it_awaits_manual_points():
+    def awaits(*items, **fields):
+        grade = ann(*items, manual_maximums={"style": 5}, **fields)
+        return grade.doubts[0].awaits_manual_points
+
+    assert awaits(upload("a", -1))
+    assert not awaits(upload("a", -1), ungraded(0))
+    attempts = upload("a", -2, members=TEAM), upload("b", -1, members=TEAM)
+    rows = manual(3, "bob"), manual(4)
+    assert awaits(*attempts, *rows, with_own_manual_row=set())
+
+
 def test_a_total_settles_different_manual_points():
     attempts = upload("a", -2, members=TEAM), upload("b", -1, members=TEAM)
     rows = manual(6, "bob"), manual(8), override(45)
