@@ -236,9 +236,9 @@ static void only_faults_of_the_role_occur(struct cluster *c)
 {
     struct nemesis_spec spec = start_nodes(c, ALLOW_PAUSE, false);
     nemesis_run(c, NULL, &spec);
-    // No line of the log begins, after its time, with "lose", "delay" or
-    // "deliver" (which is for late requests).
-    ck_assert_int_eq(count_logged("ms  lose ") + count_logged("ms  del"), 0);
+    // A fault of messages is logged with its share, which every_kind_occurs
+    // checks, as in "lose 40 % of requests".
+    ck_assert_int_eq(count_logged("% of "), 0);
     ck_assert_int_eq(count_dead(c), 0);
 }
 
