@@ -53,11 +53,7 @@ void repeat_from_here(void (*controller)(void *arg), void *arg)
     memcpy(record_head, sim_record(), sizeof record_head);
     sim_snapshot_take(controller, arg); // returns at the start of each run
 
-    // `renamed` says that a file was linked, renamed or removed (world.h). A
-    // snapshot does not undo such changes, so the flag keeps its value.
-    bool renamed = sim_record()->renamed;
     memcpy(sim_record(), record_head, sizeof record_head);
-    sim_record()->renamed = renamed;
 }
 
 bool repeat_run(void)
