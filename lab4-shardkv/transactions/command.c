@@ -250,7 +250,8 @@ static void note_obstacle(void *obstacle, const char *to,
 {
     struct obstacle *o = obstacle;
     bool is_cut_short = clock_now_ms() >= o->cutoff_ms;
-    // If the masters answer and no group is called, a key must lack an owner.
+    // A call to the masters counts only while nothing else is known. If they
+    // answer and no group is called, a key must lack an owner.
     if (method->service == &shard__master__descriptor && !is_cut_short &&
         (o->kind == NO_MASTERS || o->kind == NO_OWNER))
         o->kind = call->reply == NULL ? NO_MASTERS : NO_OWNER;

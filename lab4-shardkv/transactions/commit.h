@@ -66,7 +66,7 @@ Txn__Answer *commit_decide(const struct coordinator *c,
 // What one call of commit_finish has to deliver, and where.
 struct delivery {
     // Decisions of this group. The `txn->groups` of each are the participants
-    // that have yet to confirm it.
+    // that have yet to confirm it. WITH_OLD_NAME(type, name) declares a field.
     WITH_OLD_NAME(Txn__Decision *const *, decisions);
     WITH_OLD_NAME(size_t, n_decisions);
     // The participants to call now, each at its `server`: 1 to RPC_GATHER_MAX.

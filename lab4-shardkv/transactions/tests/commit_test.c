@@ -359,7 +359,8 @@ static void the_log_overrules_the_votes(void *arg)
     free_all();
 }
 
-// Group 2 coordinates, so its own vote is the second of the two.
+// Group 2 serves shard 0, the lowest, and so it coordinates. Its own vote is
+// the second of the two.
 static void a_participant_may_have_the_lower_gid(void *arg)
 {
     fixture_begin();
