@@ -374,7 +374,7 @@ START_TEST(each_wrapper_is_listed)
     int status =
         shellf(text,
                "export LC_ALL=C; "
-               "nm -P --defined-only \"%s\"/common/runtime/sim/libc/*.o | "
+               "nm -gP --defined-only \"%s\"/common/runtime/sim/libc/*.o | "
                "sed -n 's/^__wrap_\\([^ ]*\\).*/--wrap=\\1/p' | sort | "
                "diff - grading/harness/seeds/wrapped 2>&1",
                build_folder());
