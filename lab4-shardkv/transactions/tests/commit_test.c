@@ -9,7 +9,7 @@
 //     start_coordinator(1);              group 1 gets a real log
 //     expect_abort(begun, ...);          calls commit_decide
 //
-// The first two are from fixture.h, and apply entries directly to a group's
+// The first two are from scenes.h, and apply entries directly to a group's
 // state. Group 1 serves the keys 1, 2, 5 and 6, and group 2 the others. A mock
 // votes as the test says, and records what it receives.
 //
@@ -37,8 +37,8 @@
 #include "lab4-shardkv/transactions/coordinator.h"
 #include "lab4-shardkv/transactions/neighbors.h"
 #include "lab4-shardkv/transactions/ops.h"
-#include "lab4-shardkv/transactions/tests/fixture.h"
 #include "lab4-shardkv/transactions/tests/points.h"
+#include "lab4-shardkv/transactions/tests/scenes.h"
 
 enum {
     TICK_MS = 25,
@@ -143,7 +143,7 @@ static void free_all(void)
         rpc_server_stop(participants[gid].server);
         node_close(participants[gid].node);
     }
-    fixture_end();
+    scenes_end();
 }
 
 static void stop_all(void)
@@ -221,7 +221,7 @@ static void expect_mark_2(const char *method, uint64_t low_water_mark)
 // attempt 3 is aborted, since the mock votes WRONG_GROUP by default.
 static void each_message_carries_the_mark(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1=a"), OK);
     expect(begin(BOB, 1, "1=b 3=b"), YES);
     unsigned third = begin(EVE, 1, "2=c 7=c");
@@ -264,7 +264,7 @@ static void expect_abort_without_flood(void)
 
 static void a_group_that_is_down_is_not_flooded(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect_abort_without_flood();
     expect_eq(
         coordinator_low_water_mark(&coordinator), 1,
@@ -297,7 +297,7 @@ static void expect_to_begin_again(void)
 
 static void a_missing_vote_aborts_at_the_deadline(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect_abort_without_flood();
     expect_to_begin_again();
     stop_all();
@@ -305,7 +305,7 @@ static void a_missing_vote_aborts_at_the_deadline(void *arg)
 
 static void wrong_group_aborts_without_a_reply(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned begun = begin(ANN, 1, "1=a 3=a");
     expect(begun, YES);
     start_participant(2);
@@ -338,7 +338,7 @@ static void expect_outcome(unsigned begun, Txn__Status vote, Txn__Status wanted)
 // coordinator's own Decide comes too late, whatever the mock votes.
 static void the_log_overrules_the_votes(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned begun = begin(ANN, 1, "1=a 3=a");
     expect(commit(begun, prepare(2, begun)), OK);
     start_participant(2);
@@ -363,7 +363,7 @@ static void the_log_overrules_the_votes(void *arg)
 // the second of the two.
 static void a_participant_may_have_the_lower_gid(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned begun = begin(ANN, 1, "0=a 1=a");
     expect(begun, YES);
     start_participant(1);
@@ -376,7 +376,7 @@ static void a_participant_may_have_the_lower_gid(void *arg)
 // take several calls of commit_finish, but each call has to confirm some.
 static void the_largest_backlog_is_delivered(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
         adopt(gid, 2, "2123"); // keys 1, 2 and 3 are now in groups 1, 2 and 3
     for (int i = 0; i < TXNS_DECISIONS_MAX; i++) {

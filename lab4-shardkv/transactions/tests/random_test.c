@@ -1,15 +1,15 @@
 // Tests the core of transactions against a model, in random orders of events.
 //
-// A *run* applies thousands of random *steps* to the three groups of fixture.h.
+// A *run* applies thousands of random *steps* to the three groups of scenes.h.
 // In each step, a client or a group does one thing, such as sending a Prepare.
 // Messages come late and twice, coordinators give up, and shards move.
 //
 // The *model* is a plain array of values. A transaction must read the values
 // that the model has at its decision, and then updates the model. After its
 // random steps, each run lets all transactions finish, and compares every key.
-// A failure shows the last steps of the key in question (step_log.h).
+// A failure shows the last steps of the key in question (story.h).
 //
-// There are no servers. A function of fixture.h, such as prepare, applies one
+// There are no servers. A function of scenes.h, such as prepare, applies one
 // log entry and returns its number, and answer_of(number) is its answer. A
 // transaction's operations are text: "1:x=a 3" writes "a" to key 1 if its value
 // is "x", and reads key 3.
@@ -35,7 +35,7 @@
 #include "grading/harness/check/rule.h"
 #include "lab4-shardkv/transactions/ops.h"
 #include "lab4-shardkv/transactions/tests/points.h"
-#include "lab4-shardkv/transactions/tests/step_log.h"
+#include "lab4-shardkv/transactions/tests/story.h"
 
 enum {
     RUNS = 40,
@@ -115,7 +115,7 @@ static void expect_value(unsigned key, const char *got, const char *wanted)
     if (strcmp(got, wanted) != 0)
         fail_answer("a read of key %u gets %s; expected %s%s", key,
                     got[0] == '\0' ? "no value" : got + 1,
-                    wanted[0] == '\0' ? "none" : wanted + 1, step_log_of(key));
+                    wanted[0] == '\0' ? "none" : wanted + 1, story_of(key));
 }
 
 // Returns a value in the model's notation. It is valid until the next call.
@@ -173,12 +173,12 @@ static void log_values(const Txn__Transaction *txn, const Txn__Answer *answer)
     for (size_t i = 0; i < txn->n_ops; i++) {
         unsigned key = key_of(txn->ops[i]);
         const char *found = text_of(answer->found[i]);
-        step_log_add(ALL_KEYS, "found[%zu], for key %u of group %d, is %s%s", i,
-                     key, (int)txn->ops[i]->gid,
-                     found[0] == '\0'   ? "no value"
-                     : found[1] == '\0' ? "empty"
-                                        : found + 1,
-                     strcmp(found, model[key]) == 0 ? " (right)" : " (wrong)");
+        story_step(ALL_KEYS, "found[%zu], for key %u of group %d, is %s%s", i,
+                   key, (int)txn->ops[i]->gid,
+                   found[0] == '\0'   ? "no value"
+                   : found[1] == '\0' ? "empty"
+                                      : found + 1,
+                   strcmp(found, model[key]) == 0 ? " (right)" : " (wrong)");
     }
 }
 
@@ -192,7 +192,7 @@ static void check_with_model(const Txn__Transaction *txn,
         if (condition_holds(op))
             fail_answer("a true condition was refused. The last steps "
                         "of key %u:%s",
-                        key_of(op), step_log_of(key_of(op)));
+                        key_of(op), story_of(key_of(op)));
         return;
     }
     expect_enum(shown_status, answer->status, TXN__STATUS__OK,
@@ -208,7 +208,7 @@ static void check_with_model(const Txn__Transaction *txn,
         if (!condition_holds(txn->ops[i]))
             fail_answer("a false condition was accepted. The last "
                         "steps of key %u:%s",
-                        key_of(txn->ops[i]), step_log_of(key_of(txn->ops[i])));
+                        key_of(txn->ops[i]), story_of(key_of(txn->ops[i])));
     }
     write_to_model(txn);
 }
@@ -399,8 +399,8 @@ static void handle_answers(unsigned entry)
     for (size_t i = 0; i < count; i++) {
         const struct client_state *client = client_of_entry[woken_entries[i]];
         if (client != NULL)
-            step_log_add(client->keys, "client %td has waited, and gets %s",
-                         client - clients, status_of(woken_entries[i]));
+            story_step(client->keys, "client %td has waited, and gets %s",
+                       client - clients, status_of(woken_entries[i]));
         if (handle_answer(woken_entries[i]))
             decisions[decided++] = woken_entries[i];
     }
@@ -414,11 +414,11 @@ static void handle_answers(unsigned entry)
 // Begins the client's transaction, or retries it with its old timestamp.
 static void send_begin(struct client_state *client)
 {
-    step_log_add(client->keys, "client %td runs \"%s\"", client - clients,
-                 client->ops);
+    story_step(client->keys, "client %td runs \"%s\"", client - clients,
+               client->ops);
     unsigned entry = begin_again(client->begun, client->session,
                                  client->sequence, client->ops);
-    step_log_result(status_of(entry));
+    story_result(status_of(entry));
     client->first = client->first > 0 ? client->first : entry;
     client_of_entry[entry] = client;
     handle_answers(entry);
@@ -429,15 +429,15 @@ static void send_begin(struct client_state *client)
 static void decide(struct client_state *client)
 {
     bool gives_up = below(20) == 0;
-    step_log_add(client->keys, "the coordinator group of \"%s\" %s",
-                 client->ops, gives_up ? "gives up" : "decides");
+    story_step(client->keys, "the coordinator group of \"%s\" %s", client->ops,
+               gives_up ? "gives up" : "decides");
     unsigned entry = gives_up ? give_up(client->begun)
                               : decide_by(client->begun, client->votes);
     if (entry == 0) { // votes are missing
-        step_log_drop();
+        story_drop();
         return;
     }
-    step_log_result(status_of(entry));
+    story_result(status_of(entry));
     const Txn__Answer *answer = answer_of(entry);
     // OVER means that the attempt was aborted, by this entry or by a wound.
     if (answer->status != TXN__STATUS__OVER)
@@ -467,10 +467,10 @@ static void coordinate(struct client_state *client)
     const Txn__Answer *begun = answer_of(client->begun);
     uint64_t gid = 1 + below(GROUPS);
     if (ops_group(begun->txn, gid) != NULL && gid != begun->number->gid) {
-        step_log_add(client->keys, "group %d gets Prepare of \"%s\"", (int)gid,
-                     client->ops);
+        story_step(client->keys, "group %d gets Prepare of \"%s\"", (int)gid,
+                   client->ops);
         client->votes[gid] = prepare(gid, client->begun);
-        step_log_result(status_of(client->votes[gid]));
+        story_result(status_of(client->votes[gid]));
         const Txn__Answer *vote = answer_of(client->votes[gid]);
         if (vote->status == TXN__STATUS__FAILED)
             check_refusal(client, vote);
@@ -496,9 +496,9 @@ static bool have_same_values(const Txn__Answer *a, const Txn__Answer *b)
 static void send_duplicate(const struct client_state *client)
 {
     const Txn__Answer *first = answer_of(client->decided);
-    step_log_add(client->keys, "a duplicate of \"%s\" arrives", client->ops);
+    story_step(client->keys, "a duplicate of \"%s\" arrives", client->ops);
     unsigned entry = begin(client->session, client->sequence, client->ops);
-    step_log_result(status_of(entry));
+    story_result(status_of(entry));
     const Txn__Answer *again = answer_of(entry);
     // A refusal such as SESSION_EXPIRED is fine. But a final answer has to
     // equal the first one, and a YES would run the transaction again.
@@ -512,7 +512,7 @@ static void send_duplicate(const struct client_state *client)
                     client->ops, status_of(client->decided),
                     again->status != first->status ? status_of(entry)
                                                    : "other values",
-                    key, step_log_of(key));
+                    key, story_of(key));
     handle_answers(0);
 }
 
@@ -535,7 +535,7 @@ static void send_duplicates_after_expiry(void)
                           &answer);
         }
     }
-    step_log_add(ALL_KEYS, "all sessions expire");
+    story_step(ALL_KEYS, "all sessions expire");
     for (unsigned i = 0; i < n_finished && i < HISTORY_MAX; i++)
         if (finished[i].sequence > 1)
             send_duplicate(&finished[i]);
@@ -552,8 +552,7 @@ static void step_late_request(void)
         send_duplicate(client);
         return;
     }
-    step_log_add(client->keys, "a second Decide of \"%s\" arrives",
-                 client->ops);
+    story_step(client->keys, "a second Decide of \"%s\" arrives", client->ops);
     if (below(2) == 0)
         give_up(client->begun);
     else
@@ -618,8 +617,8 @@ static void step_finish(uint64_t coord, bool is_confirmed)
     ending.count = decision->number->count;
     ending.gid = gid;
     ending.commit = decision->commit;
-    step_log_add(keys_of(txn), "group %d gets Finish (%s) from group %d",
-                 (int)gid, decision->commit ? "commit" : "abort", (int)coord);
+    story_step(keys_of(txn), "group %d gets Finish (%s) from group %d",
+               (int)gid, decision->commit ? "commit" : "abort", (int)coord);
     apply_ending(coord, txns_low_water_mark(t), &ending);
     Txn__Confirm confirm = TXN__CONFIRM__INIT;
     confirm.endings = (Txn__Ending *[]){&ending};
@@ -634,9 +633,9 @@ static void step_config(uint64_t gid)
 {
     uint64_t next = shards_current(groups[gid])->number + 1;
     if (next <= last_config) {
-        step_log_add(ALL_KEYS, "group %d is offered the owners %s", (int)gid,
-                     configs[next]);
-        step_log_result(adopt(gid, next, configs[next]) ? "taken" : "refused");
+        story_step(ALL_KEYS, "group %d is offered the owners %s", (int)gid,
+                   configs[next]);
+        story_result(adopt(gid, next, configs[next]) ? "taken" : "refused");
     }
     fetch(gid);
     know(configs[last_config]);
@@ -649,11 +648,10 @@ static void step_config(uint64_t gid)
 static void send_wound(uint64_t gid, const Txn__Subtransaction *subtxn)
 {
     Txn__Number number = *subtxn->number;
-    step_log_add(keys_of(subtxn->txn), "group %d is asked by group %d to abort",
-                 (int)number.gid, (int)gid);
+    story_step(keys_of(subtxn->txn), "group %d is asked by group %d to abort",
+               (int)number.gid, (int)gid);
     Txn__Answer *answer = txns_wound(shards_txns(groups[number.gid]), &number);
-    step_log_result(answer != NULL ? shown_status((int)answer->status)
-                                   : "NULL");
+    story_result(answer != NULL ? shown_status((int)answer->status) : "NULL");
     handle_answers(0);
     if (answer != NULL && answer->status == TXN__STATUS__OVER) {
         Txn__Ending ending = TXN__ENDING__INIT;
@@ -691,8 +689,8 @@ static void step_late_prepare(void)
     const Txn__Transaction *txn = answer->txn;
     uint64_t gid = txn->groups[below((unsigned)txn->n_groups)]->gid;
     if (gid != answer->number->gid) {
-        step_log_add(keys_of(txn), "group %d gets an old Prepare", (int)gid);
-        step_log_result(status_of(prepare(gid, begun)));
+        story_step(keys_of(txn), "group %d gets an old Prepare", (int)gid);
+        story_result(status_of(prepare(gid, begun)));
     }
     handle_answers(0);
 }
@@ -753,7 +751,7 @@ static bool check_served_keys(uint64_t gid)
                 fail_answer("group %d has voted YES on key %u, and has given "
                             "up its shard: the new owner will miss the commit. "
                             "Its last steps:%s",
-                            (int)gid, key, step_log_of(key));
+                            (int)gid, key, story_of(key));
         }
     }
     return all;
@@ -795,7 +793,7 @@ static void step(bool is_draining)
 // Starts from empty groups, and takes the random steps of one run.
 static void run(uint64_t seed)
 {
-    step_log_begin();
+    story_begin();
     random_init(&rng, seed);
     memset(model, 0, sizeof model);
     memset(clients, 0, sizeof clients);
@@ -804,8 +802,8 @@ static void run(uint64_t seed)
     n_attempts = n_finished = 0;
     last_config = 1;
     memcpy(configs[1], "2112", SHARDS);
-    fixture_begin();
-    unit_scenario_mute(); // step_log.h picks the steps that matter
+    scenes_begin();
+    unit_scenario_mute(); // story.h picks the steps that matter
     is_stranded = false;
     for (int i = 0; i < STEPS_PER_RUN && !is_stranded; i++)
         step(false);
@@ -844,7 +842,7 @@ static void run_all(enum scope of_runs, uint64_t seed)
             unfinished = drain();
         if (unfinished == NULL && i == 0)
             send_duplicates_after_expiry();
-        fixture_end();
+        scenes_end();
     }
     if (unfinished != NULL)
         ck_abort_msg("transactions never finish:%s", unfinished);

@@ -4,7 +4,7 @@
 // malformed snapshot must change nothing. States are compared by saving them,
 // and comparing the bytes.
 //
-// The groups are those of fixture.h, which have no servers: each test applies
+// The groups are those of scenes.h, which have no servers: each test applies
 // the log entries itself. Key k is in shard k % 4. Group 1 serves the shards 1
 // and 2, and group 2 serves 0 and 3. The group with a transaction's lowest
 // shard coordinates it. For example:
@@ -17,7 +17,7 @@
 #include "common/runtime/err.h"
 #include "common/runtime/random.h"
 #include "lab4-shardkv/snapshots/snapshots.h"
-#include "lab4-shardkv/transactions/tests/fixture.h"
+#include "lab4-shardkv/transactions/tests/scenes.h"
 
 enum {
     BIT_FLIPS = 3000, // damaged snapshots to try, each with one wrong bit
@@ -63,7 +63,7 @@ static unsigned fill_state(unsigned *voted)
 
 static void a_snapshot_has_all_transactions(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned voted;
     unsigned ann = fill_state(&voted);
     struct buf saved = save(1);
@@ -88,12 +88,12 @@ static void a_snapshot_has_all_transactions(void *arg)
     buf_release(&committed);
     buf_release(&loaded);
     buf_release(&committed_again);
-    fixture_end();
+    scenes_end();
 }
 
 static void a_malformed_snapshot_changes_nothing(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned voted;
     fill_state(&voted);
     struct buf good = save(1);
@@ -124,7 +124,7 @@ static void a_malformed_snapshot_changes_nothing(void *arg)
               "the number of refused snapshots, of %d damaged ones,",
               BIT_FLIPS);
     buf_release(&good);
-    fixture_end();
+    scenes_end();
 }
 
 // --- The registry ----------------------------------------------------------

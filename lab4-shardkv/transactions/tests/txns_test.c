@@ -1,6 +1,6 @@
 // Tests the core of transactions (txns.h) in scenarios without servers.
 //
-// Each test applies log entries to groups, and checks the answers (fixture.h).
+// Each test applies log entries to groups, and checks the answers (scenes.h).
 // Group 1 serves the keys 1, 2, 5 and 6, and group 2 the keys 0, 3, 4 and 7.
 // Key k is in shard k % 4. The group with a transaction's lowest shard is its
 // *coordinator group*, and the others are *participants*. A commit looks like
@@ -33,8 +33,8 @@
 #include "grading/harness/check/rule.h"
 #include "lab4-shardkv/transactions/due.h"
 #include "lab4-shardkv/transactions/ops.h"
-#include "lab4-shardkv/transactions/tests/fixture.h"
 #include "lab4-shardkv/transactions/tests/points.h"
+#include "lab4-shardkv/transactions/tests/scenes.h"
 #include "lab4-shardkv/transactions/votes.h"
 
 static const Txn__State *state_of(uint64_t gid)
@@ -46,7 +46,7 @@ static const Txn__State *state_of(uint64_t gid)
 
 static void all_keys_change_or_none(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned first = begin(ANN, 1, "1=a 2=a");
     unit_rule("1.1",
               "Without conditions, a transaction of one group runs at once.");
@@ -63,46 +63,46 @@ static void all_keys_change_or_none(void *arg)
     expect(begin(ANN, 3, "1:a=b 2:a=b"), OK);
     expect_stored(1, 1, "b");
     expect_stored(1, 2, "b");
-    fixture_end();
+    scenes_end();
 }
 
 static void each_op_says_what_it_found(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1=a"), OK);
     unsigned both = begin(ANN, 2, "1=b 2=b");
     // Operations are sorted by the keys' real names.
     size_t index_of_1 = strcmp(key_name(1), key_name(2)) < 0 ? 0 : 1;
     expect_found(both, index_of_1, "a"); // and not what it wrote
     expect_found(both, 1 - index_of_1, NULL);
-    fixture_end();
+    scenes_end();
 }
 
 static void an_empty_value_is_not_absent(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1="), OK);
     expect(begin(ANN, 2, "1!=b"), FAILED);
     expect(begin(ANN, 3, "1:=b"), OK);
     expect(begin(BOB, 1, "2:=b"), FAILED);
     expect(begin(BOB, 2, "2!=b"), OK);
-    fixture_end();
+    scenes_end();
 }
 
 // Ann and Bob both hold key 1 for reading, and Ann holds key 2 for writing.
 static void readers_share_locks_writers_do_not(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1 2=a 3"), YES);
     expect(begin(BOB, 1, "1 3"), YES);
     expect(begin(EVE, 1, "1=e"), WAIT); // or write skew would be possible
     expect(begin(JOE, 1, "2=j 3"), WAIT);
-    fixture_end();
+    scenes_end();
 }
 
 static void any_shared_key_of_this_group_can_conflict(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1 2=a 3=a 5 6"), YES);
     unit_rule("1.4", "A key of another group causes no conflict here.");
     expect(begin(BOB, 1, "1 3=b"), YES);
@@ -110,14 +110,14 @@ static void any_shared_key_of_this_group_can_conflict(void *arg)
                      "the keys that both only read.");
     expect(begin(EVE, 1, "1 2 5 6"), WAIT);
     expect(begin(JOE, 1, "1 5=j 6"), WAIT);
-    fixture_end();
+    scenes_end();
 }
 
 // Three transactions wait for Ann's key 1, and then run in order. Bob writes
 // "b", so Eve finds the key present, and Joe finds the value that he requires.
 static void a_freed_lock_passes_to_waiting_transactions(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned bob = begin(BOB, 1, "1=b");
     unsigned eve = begin(EVE, 1, "1!=e");
@@ -132,13 +132,13 @@ static void a_freed_lock_passes_to_waiting_transactions(void *arg)
     expect_found(eve, 0, "b");
     unit_rule_end();
     expect(joe, OK);
-    fixture_end();
+    scenes_end();
 }
 
 // Bob's transaction is older than Eve's, and is retried after Eve's arrives.
 static void the_oldest_waiting_transaction_goes_first(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned bob = begin(BOB, 1, "2=b 3");
     unlock(bob);
@@ -147,12 +147,12 @@ static void the_oldest_waiting_transaction_goes_first(void *arg)
     unlock(ann);
     expect(again, OK);
     expect(eve, FAILED);
-    fixture_end();
+    scenes_end();
 }
 
 static void an_older_transaction_is_not_overtaken(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned bob = begin(BOB, 1, "1=b 2=b");
     unsigned eve = begin(EVE, 1, "2=e 3");
@@ -163,7 +163,7 @@ static void an_older_transaction_is_not_overtaken(void *arg)
     unlock(ann);
     expect(bob, OK);
     expect(eve, YES);
-    fixture_end();
+    scenes_end();
 }
 
 static const char *kv_status(int status)
@@ -175,7 +175,7 @@ static const char *kv_status(int status)
 // transaction. A *ticket* says which entry gets a waiting operation's answer.
 static void a_single_operation_waits_its_turn(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned get = single(BOB, 0, KV__KIND__GET, 1, "");
     unsigned put = single(EVE, 1, KV__KIND__PUT, 1, "e");
@@ -191,27 +191,27 @@ static void a_single_operation_waits_its_turn(void *arg)
     expect(put, WAIT); // the retry has taken over its ticket
     expect(again, OK);
     expect_stored(1, 1, "e");
-    fixture_end();
+    scenes_end();
 }
 
 // --- Sessions --------------------------------------------------------------
 
 static void a_failed_transaction_uses_up_its_sequence_number(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1:x=a"), FAILED);
     expect(begin(ANN, 1, "1:x=a"), FAILED);
     expect(begin(ANN, 2, "1=b"), OK);
     expect(begin(BOB, 1, "1:x=b 3=b"), FAILED); // of two groups
     expect(begin(EVE, 1, "1=x"), OK);
     expect(begin(BOB, 1, "1:x=b 3=b"), FAILED); // a duplicate must not commit
-    fixture_end();
+    scenes_end();
 }
 
 // Ann has given up number 2, which arrives after number 3, and then again.
 static void an_abandoned_transaction_changes_no_later_answer(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1=a"), OK);
     unit_rule("1.2",
               "A number beyond the session's next one gets SESSION_EXPIRED.");
@@ -232,26 +232,26 @@ static void an_abandoned_transaction_changes_no_later_answer(void *arg)
     expect(again, OK);
     expect_found(again, 0, "b");
     expect_stored(1, 1, "d");
-    fixture_end();
+    scenes_end();
 }
 
 // Ann's retry reports that key 1 was absent, and does not overwrite Bob's
 // value.
 static void a_retry_gets_the_first_answer(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1=a"), OK);
     expect(begin(BOB, 1, "1=b"), OK);
     unsigned again = begin(ANN, 1, "1=a");
     expect(again, OK);
     expect_found(again, 0, NULL);
     expect_stored(1, 1, "b");
-    fixture_end();
+    scenes_end();
 }
 
 static void a_retry_joins_the_pending_transaction(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned again = begin(ANN, 1, "1=a 3");
     expect_eq(answer_of(again)->number->count, answer_of(ann)->number->count,
@@ -261,19 +261,19 @@ static void a_retry_joins_the_pending_transaction(void *arg)
     unlock(ann);
     expect(bob, WAIT); // the answer goes to the retry instead
     expect(twice, OK);
-    fixture_end();
+    scenes_end();
 }
 
 static void a_retry_gets_the_decision_after_a_crash(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     expect(commit(ann, prepare(2, ann)), OK); // and then its server crashes
     unsigned again = begin(ANN, 1, "1=a 3");
     expect(again, OK);
     expect_eq(answer_of(again)->n_found, 2, "n_found in the answer to %s",
               call_of(again));
-    fixture_end();
+    scenes_end();
 }
 
 // --- Limits ----------------------------------------------------------------
@@ -303,7 +303,7 @@ static void expect_size_verdict(size_t ops, size_t value_size,
 
 static void oversized_and_malformed_transactions_are_refused(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect_size_verdict(OPS_MAX, 1, TXN__STATUS__OK);
     expect_size_verdict(OPS_MAX + 1, 1, TXN__STATUS__BAD_TXN);
     expect_size_verdict(1, STORE_VALUE_MAX, TXN__STATUS__OK);
@@ -318,7 +318,7 @@ static void oversized_and_malformed_transactions_are_refused(void *arg)
     expect_enum(shown_status, ops_check(unknown_gid), TXN__STATUS__BAD_TXN,
                 "ops_check with an unknown gid");
     txn__transaction__free_unpacked(unknown_gid, NULL);
-    fixture_end();
+    scenes_end();
 }
 
 // Two values of more than half of the limit, in one group and in two.
@@ -329,7 +329,7 @@ static void an_oversized_answer_fails_the_transaction(void *arg)
     size_t size = OPS_FOUND_MAX / 2 + 1;
     char *large = xcalloc(1, size + 1);
     memset(large, 'v', size);
-    fixture_begin();
+    scenes_begin();
     // Each of these keys is in another shard, and so in a new session of Ann.
     for (unsigned key = 1; key <= 3; key++)
         expect(single(ANN, 1, KV__KIND__PUT, key, large), OK);
@@ -343,7 +343,7 @@ static void an_oversized_answer_fails_the_transaction(void *arg)
                   "the value of key 1 is %s; expected the old one",
                   unit_string(value_at(1, 1)));
     expect(begin(BOB, 3, "1=b 3=b"), TOO_LARGE);
-    fixture_end();
+    scenes_end();
     free(large);
 }
 
@@ -412,17 +412,17 @@ static unsigned begin_across_groups(void)
 
 static void the_lowest_shard_coordinates(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin_across_groups();
     expect_retries_to_join(ann);
     expect_room_to_be_checked(ann);
-    fixture_end();
+    scenes_end();
 }
 
 // No subtransaction waits here, so this test passes without is_blocked.
 static void the_coordinator_group_votes_once(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin_across_groups();
     const Txn__State *state = state_of(1);
     expect_eq(state->n_subtxns, 1, "the number of subtransactions at group 1");
@@ -440,13 +440,13 @@ static void the_coordinator_group_votes_once(void *arg)
     expect_eq(state->n_subtxns, 1, "the number of subtransactions at group 1");
     unlock(ann);
     expect_room_to_be_checked(ann);
-    fixture_end();
+    scenes_end();
 }
 
 // This test and the next call neither votes_decide nor txns_decide.
 static void a_participant_keeps_its_promise(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(prepare(2, ann), YES);
     expect_stored(2, 3, NULL);
@@ -469,12 +469,12 @@ static void a_participant_keeps_its_promise(void *arg)
     expect_stored(2, 3, "a");
     expect_bool(txns_are_idle(shards_txns(groups[2])), true,
                 "txns_are_idle(group 2)");
-    fixture_end();
+    scenes_end();
 }
 
 static void a_participant_that_refuses_keeps_nothing(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3:x=a");
     unit_rule("2.1", "A participant whose condition fails votes FAILED, and "
                      "records nothing: it does not have the session.");
@@ -487,12 +487,12 @@ static void a_participant_that_refuses_keeps_nothing(void *arg)
     unit_rule("2.1", "A participant refuses keys that it does not serve.");
     know("2113"); // a client that is wrong about key 3
     expect(prepare(3, begin(BOB, 1, "2=b 3=b")), WRONG_GROUP);
-    fixture_end();
+    scenes_end();
 }
 
 static void a_vote_is_repeated_not_cast_again(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(prepare(2, ann), YES);
     expect(prepare(2, ann), YES);
@@ -507,12 +507,12 @@ static void a_vote_is_repeated_not_cast_again(void *arg)
     for (int i = 0; i < TXNS_DECISIONS_MAX; i++) // nothing more begins there
         unlock(begin(BOB, 1, "0 2"));
     expect(prepare(2, begin(EVE, 1, "5 7")), YES);
-    fixture_end();
+    scenes_end();
 }
 
 static void an_abort_answers_a_waiting_prepare(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned bob = begin(BOB, 1, "1=b 3=b");
     expect(prepare(2, bob), YES);
     unsigned ann = begin(ANN, 1, "2=a 3=a");
@@ -527,7 +527,7 @@ static void an_abort_answers_a_waiting_prepare(void *arg)
     give_up(ann);
     finish(2, ann, false);
     expect(vote, OVER);
-    fixture_end();
+    scenes_end();
 }
 
 // Checks what votes_decide makes of group 1's YES and the participant's `vote`.
@@ -561,7 +561,7 @@ static void expect_decision(unsigned begun, Txn__Status vote,
 
 static void all_votes_or_no_commit(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(ann, YES);
     ck_assert_msg(
@@ -586,7 +586,7 @@ static void all_votes_or_no_commit(void *arg)
     expect_decision(ann, TXN__STATUS__OVER, TXN__STATUS__OVER);
     unit_rule_end();
     expect(commit(ann, prepare(2, ann)), OK);
-    fixture_end();
+    scenes_end();
     an_oversized_answer_fails_the_transaction(arg);
 }
 
@@ -595,7 +595,7 @@ static void all_votes_or_no_commit(void *arg)
 // of an older transaction.
 static void the_first_decision_counts(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned voted = prepare(2, ann);
     expect(commit(ann, voted), OK);
@@ -621,13 +621,13 @@ static void the_first_decision_counts(void *arg)
     confirm(2, bob);
     confirm(2, ann);
     expect_eq(state->n_decisions, 0, "n_decisions at group 1");
-    fixture_end();
+    scenes_end();
 }
 
 // Two coordinators decide each attempt differently. No Wound is involved.
 static void a_second_decide_changes_nothing(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     const Txn__State *state = state_of(1);
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned voted = prepare(2, ann);
@@ -649,12 +649,12 @@ static void a_second_decide_changes_nothing(void *arg)
                 "decisions[0]->commit at group 1");
     expect_bool(state->decisions[1]->commit, true,
                 "decisions[1]->commit at group 1");
-    fixture_end();
+    scenes_end();
 }
 
 static void a_decision_frees_the_transactions_locks(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned bob = begin(BOB, 1, "1:a=b");
     expect(bob, WAIT);
@@ -664,12 +664,12 @@ static void a_decision_frees_the_transactions_locks(void *arg)
     unsigned joe = begin(JOE, 1, "1:b=j");
     give_up(eve);
     expect(joe, OK);
-    fixture_end();
+    scenes_end();
 }
 
 static void a_participants_failed_condition_frees_all_locks(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3:x=a");
     unsigned voted = prepare(2, ann);
     unit_rule(
@@ -688,13 +688,13 @@ static void a_participants_failed_condition_frees_all_locks(void *arg)
     expect(begin(BOB, 1, "1!=b"), OK);
     unit_rule("1.2", "A failed transaction is recorded in the session.");
     expect(begin(ANN, 1, "1=a 3:x=a"), FAILED);
-    fixture_end();
+    scenes_end();
 }
 
 // The clock of group 1 is ahead, so the transaction of group 2 is older.
 static void expect_the_clock_to_count_first(void)
 {
-    fixture_begin();
+    scenes_begin();
     unit_rule("1.4", "Timestamps are compared by their clocks first.");
     for (unsigned i = 1; i <= 3; i++)
         expect(begin(EVE, i, "2=e"), OK);
@@ -702,13 +702,13 @@ static void expect_the_clock_to_count_first(void)
     unsigned bob = begin(BOB, 1, "0 3=b 1=b");
     expect(prepare(2, ann), WAIT);
     expect(prepare(1, bob), YES);
-    fixture_end();
+    scenes_end();
 }
 
 // Both only read key 3, which the younger one holds.
 static void expect_readers_not_to_wound(void)
 {
-    fixture_begin();
+    scenes_begin();
     unit_rule("2.4", "Only a conflicting subtransaction is wounded; readers do "
                      "not conflict.");
     unsigned ann = begin(ANN, 1, "1 3");
@@ -717,13 +717,13 @@ static void expect_readers_not_to_wound(void)
     ck_assert_msg(state_of(2)->n_decisions == 0,
                   "a reader has wounded another reader; they do not conflict");
     expect(commit(bob, prepare(1, bob)), OK);
-    fixture_end();
+    scenes_end();
 }
 
 // Ann holds key 1 and needs key 3. Bob holds key 3 and needs key 1.
 static void a_deadlock_is_broken(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a"); // the older one
     unsigned bob = begin(BOB, 1, "0 3=b 1=b");
     expect(prepare(1, bob), WAIT);
@@ -732,7 +732,7 @@ static void a_deadlock_is_broken(void *arg)
     expect(voted, YES);
     expect(commit(ann, voted), OK);
     expect(give_up(bob), OVER);
-    fixture_end();
+    scenes_end();
     expect_the_clock_to_count_first();
     expect_readers_not_to_wound();
 }
@@ -741,7 +741,7 @@ static void a_deadlock_is_broken(void *arg)
 // cannot abort Bob by itself, so Ann waits until group 1 has done so.
 static void only_the_coordinator_aborts(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned bob = begin(BOB, 1, "2=b 3=b");
     expect(prepare(2, bob), YES);
@@ -770,14 +770,14 @@ static void only_the_coordinator_aborts(void *arg)
     unit_rule("2.4", "Wound gets OVER once the end is confirmed.");
     confirm(2, bob);
     expect(wound(bob), OVER);
-    fixture_end();
+    scenes_end();
 }
 
 // begin_again retries Ann's aborted transaction with its first timestamp. It is
 // then older than all that have begun since, and takes their locks.
 static void an_aborted_transaction_keeps_its_timestamp(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     give_up(ann);
     for (unsigned i = 1; i <= 3; i++)
@@ -803,12 +803,12 @@ static void an_aborted_transaction_keeps_its_timestamp(void *arg)
     expect(bob, OK);
     unit_rule("2.4", "A transaction that blocks no older one is not aborted.");
     expect(commit(other, prepare(2, other)), OK);
-    fixture_end();
+    scenes_end();
 }
 
 static void read_locks_are_held_until_the_transaction_ends(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a 7");
     unsigned voted = prepare(2, ann);
     unsigned bob = begin(BOB, 1, "7=b");
@@ -825,7 +825,7 @@ static void read_locks_are_held_until_the_transaction_ends(void *arg)
     const Kv__Answer *read = answer_of(get)->single;
     expect_bytes(slice_of(read->value.data, read->value.len), slice_text("a"),
                  "the value in the answer to %s", call_of(get));
-    fixture_end();
+    scenes_end();
 }
 
 // --- Crashes: X13 ------------------------------------------------------------
@@ -868,7 +868,7 @@ static void expect_due_after(uint64_t gid, int64_t ticks,
 
 static void abandoned_transactions_are_detected(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(begin(BOB, 1, "1=b 3"), WAIT); // it has a ticket, and no lock
     expect(prepare(2, ann), YES);
@@ -880,7 +880,7 @@ static void abandoned_transactions_are_detected(void *arg)
     expect_due_after(2, DUE_STRAY_TICKS, "DUE_STRAY_TICKS", 1);
     expect(prepare(2, begin(EVE, 1, "2=e 3=e")), WAIT);
     expect_due(2, 0, 2); // also for a waiting subtransaction
-    fixture_end();
+    scenes_end();
 }
 
 // --- Late messages: X11 ------------------------------------------------------
@@ -910,7 +910,7 @@ static Txn__Status prepare_late(unsigned begun, uint64_t low_water_mark)
 // Then her Finish overtakes his.
 static void an_unfinished_transaction_is_not_over(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned joe = begin(JOE, 1, "0 1=j");
     expect(prepare(1, joe), YES);
     unsigned bob = begin(BOB, 1, "1=b 3=b");
@@ -935,12 +935,12 @@ static void an_unfinished_transaction_is_not_over(void *arg)
         "half of a commit is lost: group 2 dropped it before its Finish");
     unit_rule("3.2", "A Prepare of a transaction that is over gets OVER.");
     expect(prepare(2, bob), OVER);
-    fixture_end();
+    scenes_end();
 }
 
 static void a_late_prepare_locks_nothing(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(commit(ann, prepare(2, ann)), OK);
     finish(2, ann, true);
@@ -950,26 +950,26 @@ static void a_late_prepare_locks_nothing(void *arg)
     finish(2, bob, false); // group 2 had not received its Prepare
     expect(prepare(2, bob), OVER);
     expect(begin(EVE, 1, "3=e"), OK);
-    fixture_end();
+    scenes_end();
 }
 
 static void a_late_finish_writes_nothing(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(commit(ann, prepare(2, ann)), OK);
     finish(2, ann, true);
     expect(begin(BOB, 1, "3=b"), OK);
     finish(2, ann, true);
     expect_stored(2, 3, "b");
-    fixture_end();
+    scenes_end();
 }
 
 // After nine transactions have ended, group 2 still refuses a late Prepare, but
 // remembers at most one of them individually (`n_over`).
 static void finished_transactions_are_forgotten(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unit_rule("3.2", "A Prepare of a transaction that is over gets OVER.");
     unsigned ann = 0;
     for (unsigned i = 1; i <= 9; i++) {
@@ -1004,7 +1004,7 @@ static void finished_transactions_are_forgotten(void *arg)
     expect(prepare(2, begin(EVE, 1, "2=e 7")), YES);
     finish(2, bob, true);
     expect_stored(2, 3, "b");
-    fixture_end();
+    scenes_end();
 }
 
 // Group 2 was shut down for a while, so the coordinator group confirmed the
@@ -1020,7 +1020,7 @@ static void prepare_too_late(enum client client)
 // A late subtransaction that kept waiting would lock key 3 once it is free.
 static void expect_a_waiting_late_subtxn_to_be_removed(void)
 {
-    fixture_begin();
+    scenes_begin();
     unit_rule("3.2", "over_forget removes every subtransaction below the mark, "
                      "even one that waits.");
     unsigned ann = begin(ANN, 1, "0=a 3=a 2");
@@ -1030,12 +1030,12 @@ static void expect_a_waiting_late_subtxn_to_be_removed(void)
     expect(prepare(2, begin(JOE, 2, "1=j 7")), YES);
     give_up(ann);
     expect(begin(BOB, 1, "3=b"), OK);
-    fixture_end();
+    scenes_end();
 }
 
 static void expect_all_late_subtxns_to_be_removed(void)
 {
-    fixture_begin();
+    scenes_begin();
     prepare_too_late(ANN);
     prepare_too_late(BOB);
     prepare_too_late(EVE);
@@ -1044,14 +1044,14 @@ static void expect_all_late_subtxns_to_be_removed(void)
     size_t left = state_of(2)->n_subtxns - 1; // not counting Joe's
     ck_assert_msg(left == 0,
                   "over_forget has left %zu of 3 late subtransactions", left);
-    fixture_end();
+    scenes_end();
 }
 
 // Ann's late Prepare locks key 3, and no Finish will follow. Bob waits for the
 // key until the next message from group 1 shows that her attempt is over.
 static void the_low_water_mark_removes_late_subtxns(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     prepare_too_late(ANN);
     unsigned bob = begin(BOB, 1, "3=b");
     expect(bob, WAIT);
@@ -1068,7 +1068,7 @@ static void the_low_water_mark_removes_late_subtxns(void *arg)
     txns_finish(shards_txns(groups[1]), &own);
     note_changes();
     expect(commit(joe, voted), OK); // the mark is for participants
-    fixture_end();
+    scenes_end();
     expect_a_waiting_late_subtxn_to_be_removed();
     expect_all_late_subtxns_to_be_removed();
 }
@@ -1077,7 +1077,7 @@ static void the_low_water_mark_removes_late_subtxns(void *arg)
 // transactions that need group 2, but still runs its own.
 static void a_silent_participant_delays_only_its_transactions(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     give_up(ann);
     for (int i = 1; i < TXNS_DECISIONS_MAX; i++)
@@ -1089,13 +1089,13 @@ static void a_silent_participant_delays_only_its_transactions(void *arg)
     expect(begin(BOB, 1, "1=b 2=b"), OK);
     confirm(2, ann);
     expect(begin(ANN, 1, "1=a 3"), YES);
-    fixture_end();
+    scenes_end();
 }
 
 // Single operations wait for a key until there are too many.
 static void waiting_operations_have_a_limit(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     for (unsigned i = 1; i < TXNS_SUBTXNS_MAX; i++)
         expect(single(JOE + i, 0, KV__KIND__GET, 1, ""), WAIT);
@@ -1103,7 +1103,7 @@ static void waiting_operations_have_a_limit(void *arg)
     expect(begin(BOB, 1, "2=b"), AGAIN);
     unlock(ann);
     expect(begin(BOB, 1, "2=b"), OK);
-    fixture_end();
+    scenes_end();
 }
 
 // --- Moves: X15 --------------------------------------------------------------
@@ -1115,7 +1115,7 @@ static void waiting_operations_have_a_limit(void *arg)
 // Of three transactions, only the one at `place` has a key in shard 1.
 static void expect_each_lock_to_count(unsigned place)
 {
-    fixture_begin();
+    scenes_begin();
     for (unsigned i = 0; i < 3; i++)
         expect(begin(ANN + i, 1, i == place ? "1 3" : "2 3"), YES);
     expect_true(adopt(1, 2, "2212"));
@@ -1123,14 +1123,14 @@ static void expect_each_lock_to_count(unsigned place)
         serves(1, 1),
         "shard 1 has left, though subtransaction %u of 3 holds a key in it",
         place + 1);
-    fixture_end();
+    scenes_end();
 }
 
 // Ann holds key 1, so shard 1 stays until she commits, and then moves with her
 // value. Bob and Joe wait for key 1, and Eve waits behind Joe for key 2.
 static void a_shard_with_a_locked_key_does_not_move(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned bob = begin(BOB, 1, "1=b");
     expect(bob, WAIT);
@@ -1156,7 +1156,7 @@ static void a_shard_with_a_locked_key_does_not_move(void *arg)
     fetch(2);
     expect_stored(2, 1, "a");
     expect(begin(BOB, 1, "1:a=b"), OK);
-    fixture_end();
+    scenes_end();
     for (unsigned place = 0; place < 3; place++)
         expect_each_lock_to_count(place);
 }
@@ -1164,7 +1164,7 @@ static void a_shard_with_a_locked_key_does_not_move(void *arg)
 // While shard 1 waits for Ann's lock in order to move, it grants no new locks.
 static void a_move_is_not_starved(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned voted = prepare(2, ann);
     expect_true(adopt(1, 2, "2212"));
@@ -1184,12 +1184,12 @@ static void a_move_is_not_starved(void *arg)
     expect_eq(shards_current(groups[1])->number, 3,
               "the number of the configuration at group 1");
     expect_false(adopt(1, 4, "1212")); // shard 0 is incoming
-    fixture_end();
+    scenes_end();
 }
 
 static void a_retry_after_a_move_runs_once(void *arg)
 {
-    fixture_begin();
+    scenes_begin();
     expect(begin(ANN, 1, "1=a 2=a"), OK);
     expect_true(adopt(1, 2, "2212"));
     expect_true(adopt(2, 2, "2212"));
@@ -1199,7 +1199,7 @@ static void a_retry_after_a_move_runs_once(void *arg)
     expect(again, OK);
     expect_found(again, 0, NULL);
     expect_stored(2, 1, "b");
-    fixture_end();
+    scenes_end();
 }
 
 // --- The registry ------------------------------------------------------------

@@ -1,4 +1,4 @@
-// fixture.h - a test fixture of groups without servers, networks or logs.
+// scenes.h - a test fixture of groups without servers, networks or logs.
 //
 // A test applies each log entry to a group's state machine itself, so it
 // decides the order of all events. Entries are numbered, and a test refers to
@@ -22,8 +22,8 @@
 //
 //     1      reads key 1             1=a    writes it
 //     1:x=a  writes it if it is x    1!=a   writes it if it is absent
-#ifndef LAB4_TXN_TESTS_FIXTURE_H
-#define LAB4_TXN_TESTS_FIXTURE_H
+#ifndef LAB4_TXN_TESTS_SCENES_H
+#define LAB4_TXN_TESTS_SCENES_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -38,9 +38,10 @@ enum client { ANN = 1, BOB, EVE, JOE };
 
 extern struct shards *groups[GROUPS + 1]; // by gid; group 3 has no shards
 
-// Each scenario begins by creating empty groups, and ends by freeing them.
-void fixture_begin(void);
-void fixture_end(void);
+// Each scenario (a *scene*) begins by creating empty groups, and ends by
+// freeing them.
+void scenes_begin(void);
+void scenes_end(void);
 
 // For a test that calls the core itself: adds the resulting changes of the
 // groups' states to the failure report.

@@ -1,4 +1,4 @@
-// fixture.c - a test fixture that applies log entries directly to three groups.
+// scenes.c - a test fixture that applies log entries directly to three groups.
 //
 // There are no servers or logs. A test chooses the order of all entries:
 //
@@ -18,7 +18,7 @@
 // Tests name the keys 0 to 7, and key k is in shard k % 4. A string of *owners*
 // has a gid digit for each shard: in "2112", group 2 serves shards 0 and 3.
 // The unit_ functions only log each step for the failure report.
-#include "lab4-shardkv/transactions/tests/fixture.h"
+#include "lab4-shardkv/transactions/tests/scenes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -210,7 +210,7 @@ const char *key_name(unsigned key)
     return names[key];
 }
 
-void fixture_begin(void)
+void scenes_begin(void)
 {
     unit_scenario("new groups");
     for (uint64_t gid = 1; gid <= GROUPS; gid++) {
@@ -222,7 +222,7 @@ void fixture_begin(void)
         "\"1\" reads key 1, \"1=a\" writes, \"1:x\" needs x, \"1!\" no value");
 }
 
-void fixture_end(void)
+void scenes_end(void)
 {
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
         shards_free(groups[gid]);

@@ -1,10 +1,10 @@
-// step_log.c - a log of a random test's steps, for its failure message.
+// story.c - a log of a random test's steps, for its failure message.
 //
 // random_test.c logs each step as a line of text, with the set of keys that it
-// concerns. When a key has a wrong value, step_log_of picks the last few steps
+// concerns. When a key has a wrong value, story_of picks the last few steps
 // of that key out of thousands. The log is a ring buffer, so old steps are
 // lost.
-#include "lab4-shardkv/transactions/tests/step_log.h"
+#include "lab4-shardkv/transactions/tests/story.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -26,12 +26,12 @@ static struct step {
 } steps[STEPS_KEPT];
 static unsigned count; // all steps so far, including the overwritten ones
 
-void step_log_begin(void)
+void story_begin(void)
 {
     count = 0;
 }
 
-void step_log_add(unsigned keys, const char *format, ...)
+void story_step(unsigned keys, const char *format, ...)
 {
     struct step *step = &steps[count++ % STEPS_KEPT];
     step->keys = keys;
@@ -42,19 +42,19 @@ void step_log_add(unsigned keys, const char *format, ...)
     unit_step("%s", step->text);
 }
 
-void step_log_result(const char *result)
+void story_result(const char *result)
 {
     struct step *step = &steps[(count - 1) % STEPS_KEPT];
     size_t size = strlen(step->text);
     snprintf(step->text + size, sizeof step->text - size, ": %s", result);
 }
 
-void step_log_drop(void)
+void story_drop(void)
 {
     count--;
 }
 
-char *step_log_of(unsigned key)
+char *story_of(unsigned key)
 {
     const struct step *shown[STEPS_SHOWN]; // the newest first
     unsigned n_shown = 0;
