@@ -21,7 +21,9 @@ PROGRESS = re.compile(r"^  [A-Z]+ +build/.*\n", re.MULTILINE)
 def released_files(release, pattern):
     """Maps the paths of a release's files in the labs' tests/ to their contents."""
     root = Path(solutions.exported(version.commit_named(release)))
-    paths = root.glob(f"lab*/**/tests/{pattern}")
+    # A test of an open form's reference is in no handout, and cannot be copied.
+    paths = set(root.glob(f"lab*/**/tests/{pattern}"))
+    paths -= set(root.glob("lab*/tests/*_open_test.c"))
     return {str(path.relative_to(root)): path.read_bytes() for path in paths}
 
 
