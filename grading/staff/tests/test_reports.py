@@ -166,9 +166,11 @@ def changed(tree, files):
 
 
 def commands_of(screen):
-    """The words of each `again`, which may go on after a backslash."""
+    """The words of each `again`, which may go on after a backslash. The offer of
+    valgrind after a crash is left out: it runs another build."""
     unfolded = screen.replace("\\\n", "")
-    return [shlex.split(line) for line in re.findall(r"again +(make .*)", unfolded)]
+    lines = re.findall(r"again +(make (?!valgrind).*)", unfolded)
+    return [shlex.split(line) for line in lines]
 
 
 def screen_of(tree, lab, text, *more):
