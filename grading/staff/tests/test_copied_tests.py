@@ -41,6 +41,11 @@ def expect_to_compile(files, scratch):
         pytest.fail(PROGRESS.sub("", printed), pytrace=False)
 
 
+def test_the_last_releases_test_files_keep_their_names():
+    paths = released_files(RELEASES[-1], "*.[ch]")
+    assert paths and [path for path in paths if not Path(path).exists()] == []
+
+
 def test_a_copy_of_rafts_random_test_compiles(scratch):
     tests = released_files("7.0", "random_test.c")
     path = "lab3-paxos/raft/tests/random_test.c"
