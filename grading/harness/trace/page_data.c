@@ -99,7 +99,7 @@ static bool has_text_of_sender(const struct page *page, size_t i)
 //     i, time, title   the item's number, time in ms, and heading
 //     text, fields     its message, and where each field lies in that text
 //     place, node      indexes into the two lists
-//     kind, clock      a word such as "asks", and the vector clock
+//     kind, clock      a name such as "send", and the vector clock
 //     bytes, method    the message's size, and the call's method
 //     from             the item that sent the message received here
 //     us, call, to     time in microseconds; the call's first item and server
