@@ -279,7 +279,7 @@ def test_a_terminal_is_quiet(broken):
 @pytest.fixture(scope="module")
 def address():
     with subprocess.Popen(
-        ["make", "steer", "LAB=2", f"T={WORLD}"],
+        suites.dying_with_us(["make", "steer", "LAB=2", f"T={WORLD}"]),
         text=True,
         env=suites.environment(),
         stdout=subprocess.PIPE,
