@@ -21,6 +21,12 @@ HANDED_OUT = WITHOUT_FEATURES + WITH_FEATURES
 COMMIT_C = "lab4-shardkv/transactions/commit.c"
 
 
+@pytest.fixture(scope="module")
+def exports(tmp_path_factory):
+    """A directory in which the tests share the exported releases."""
+    return str(tmp_path_factory.mktemp("exports"))
+
+
 def tests_of(lab: Lab) -> dict[str, bytes]:
     """Returns the test sources, which define the points."""
     return {path: lab.read(path) for path in lab.tests}
@@ -43,21 +49,21 @@ def check_assignment(releases, commit, old):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("number", "1234")
-def test_each_release_keeps_its_tests(place, number):
-    releases = Releases(number, place)
+def test_each_release_keeps_its_tests(exports, number):
+    releases = Releases(number, exports)
     for commit in dict.fromkeys(
         [*map(lab_releases.commit_of, HANDED_OUT), *version.releases()]
     ):
-        root = lab_releases.export(commit, place)
+        root = lab_releases.export(commit, exports)
         for form in "", *Lab(number, root).forms:
             check_assignment(releases, commit, Lab(number, root, form=form))
 
 
 @pytest.mark.slow
-def test_loose_files_are_not_asked_for_a_file_that_came_later(place):
+def test_loose_files_are_not_asked_for_a_file_that_came_later(exports):
     """Students of the fifth release were given the coordinator."""
-    releases = Releases("4", place)
-    root = lab_releases.export(lab_releases.commit_of("2b7ffd80"), place)
+    releases = Releases("4", exports)
+    root = lab_releases.export(lab_releases.commit_of("2b7ffd80"), exports)
     for tree in Lab("4", root, form="transactions"), Lab("4", form="transactions"):
         loose = {Path(path).name: file_of(data) for path, data in tree.solution.items()}
         lab, *_ = releases.choose(None, loose)
@@ -65,10 +71,10 @@ def test_loose_files_are_not_asked_for_a_file_that_came_later(place):
 
 
 @pytest.mark.slow
-def test_files_that_came_later_are_declared(place):
+def test_files_that_came_later_are_declared(exports):
     later = set()
     for commit in list(version.releases())[1:]:
-        root = lab_releases.export(commit, place)
+        root = lab_releases.export(commit, exports)
         for number, lab in owned.labs_of(root).items():
             for form in "", *getattr(lab, "logs", ()):
                 old = {Path(p).name for p in owned.owned_files(root, number, form)}
@@ -111,9 +117,9 @@ def test_a_release_is_named_by_its_version(place):
 
 
 @pytest.mark.slow
-def test_features_are_inferred_for_releases_that_declare_none(place):
+def test_features_are_inferred_for_releases_that_declare_none(exports):
     found = [
-        features.of(lab_releases.export(lab_releases.commit_of(commit), place))
+        features.of(lab_releases.export(lab_releases.commit_of(commit), exports))
         for commit in WITHOUT_FEATURES
     ]
     assert [sum(each) for each in found] == [0, 4, 6, 8]
