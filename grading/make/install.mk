@@ -62,4 +62,4 @@ deb:  ## build Debian packages of the course and of `linear`
 
 ##@ maintainers
 test-install:  ## test the installed course outside of this tree
-	@$(PYTEST) -k install.sh
+	@$(TEST_SCRIPT) install.sh

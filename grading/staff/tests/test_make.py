@@ -1,5 +1,6 @@
 """Tests `make help`, and that targets and commands accept assignment names."""
 import re
+import shlex
 import subprocess
 
 import pytest
@@ -49,7 +50,8 @@ def test_help_fits_80_columns_and_explains_each_variable():
 
 
 @pytest.mark.slow
-def test_tools_are_selected_by_plain_text():
+def test_tools_are_selected_by_plain_text(monkeypatch):
+    monkeypatch.setenv("PYTEST_ADDOPTS", shlex.quote(__file__))  # collects one file
     assert "1 passed" in call("make", "test-tools", "T=help fits 80").stdout
     assert "no test has" in call("make", "test-tools", "T=it's not").stderr
 
