@@ -56,6 +56,8 @@ FORTIFIED = f"{UBUNTU} VARIANT=release"
 
 ONLY_SLOW = "'WITHOUT=$(filter-out $(SLOW_TESTS),$(TESTS))'"  # make expands it
 ONE_TEST = "LAB=0 'T=lab0: a call is answered' SEED=1"
+# pytest takes ten seconds to collect the tests of all files.
+ONE_FILE = "env PYTEST_ADDOPTS=grading/staff/tests/test_make.py"
 
 
 def one_of(name: str, seconds: int, command: str, test: str) -> Step:
@@ -73,9 +75,36 @@ def without_slow_grading(step: Step) -> Step:
 # Seeds are fixed, so that a failure is due to the change and not to chance.
 
 QUICK = [
-    # The README's two commands, word for word, so their seeds are not fixed.
-    Step("make test", 450, "make test-debian GOALS=test", tests=True),
-    Step("make demo", 150, "make test-debian GOALS=demo", tests=True),
+    *two_at_a_time(
+        # The README's two commands, word for word, so their seeds are not fixed.
+        Step("make test", 450, "make test-debian GOALS=test", tests=True),
+        Step("make demo", 150, "make test-debian GOALS=demo", tests=True),
+        # The others use their own variants, so they do not need gcc's step below.
+        Step("clang", 60, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
+        Step("benches run", 90, f"make bench BRIEF=1 {UBUNTU}", tests=True),
+        # The simulated twins run the same lab code as the process tests.
+        Step(
+            "memory errors",
+            25,
+            f"{ASAN} {SANITIZERS} LAB=2 WITHOUT=%cluster_test",
+            True,
+        ),
+        Step(
+            "simulation, as on Ubuntu",
+            10,
+            f"make test LAB=2 SIM=1 SEED=1 {FORTIFIED}",
+            tests=True,
+        ),
+        Step(
+            "simulation, twice", 10, f"make sim LAB=2 N=200 TWICE=1 SEED=1 {FORTIFIED}"
+        ),
+        Step(
+            "small histories", 5, f"make linear-exhaustive DEEP=0 {UBUNTU}", tests=True
+        ),
+        # These two check that their histories vary, so they need more than one.
+        Step("a few claims", 5, f"env SEED=1 make linear-claims N=1000 {UBUNTU}", True),
+        Step("a few histories", 5, f"make linear-random N=1000 SEED=1 {UBUNTU}", True),
+    ),
     Step("gcc", 80, "make objects all"),
     Step("slow tests of grading/", 100, f"make test SEED=1 {ONLY_SLOW}", tests=True),
     *(
@@ -91,23 +120,7 @@ QUICK = [
     Step("bytecode", 5, "python3 -m compileall -q -x '/(tests|staff)/' grading"),
     Step("saved traces", 5, "make regressions"),
     Step("one dishonest case", 10, "make test-sandbox SOME=1/99", tests=True),
-    Step("one crossing", 50, f"{CROSSING} --here"),
-    Step("benches run", 90, f"make bench BRIEF=1 {UBUNTU}", tests=True),
-    Step(
-        "simulation, as on Ubuntu",
-        10,
-        f"make test LAB=2 SIM=1 SEED=1 {FORTIFIED}",
-        tests=True,
-    ),
-    Step("simulation, twice", 10, f"make sim LAB=2 N=200 TWICE=1 SEED=1 {FORTIFIED}"),
     Step("one hunt", 5, "make hunt LAB=2 T=generated N=1 SEED=1"),
-    Step("small histories", 5, f"make linear-exhaustive DEEP=0 {UBUNTU}", tests=True),
-    # These two check that their histories vary, so they need more than one.
-    Step("a few claims", 5, f"env SEED=1 make linear-claims N=1000 {UBUNTU}", True),
-    Step("a few histories", 5, f"make linear-random N=1000 SEED=1 {UBUNTU}", True),
-    Step("clang", 60, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
-    # The simulated twins run the same lab code as the process tests.
-    Step("memory errors", 25, f"{ASAN} {SANITIZERS} LAB=2 WITHOUT=%cluster_test", True),
     Step("seeded bugs apply", 150, "make bugs-check BRIEF=1"),
     *two_at_a_time(
         # It also works through lab 0, but leaves its sanitizers to the long tests.
@@ -123,6 +136,7 @@ QUICK = [
         Step("one sample", 60, f"{SAMPLES} LAB=1 ONLY=written/high-bytes", tests=True),
         Step("make test-install", 55, "make test-install", tests=True),
         one_of("a new lab", 40, "make test-new-lab", "new_labs_pass"),
+        Step("one crossing", 50, f"{CROSSING} --here"),
         Step("one step", 50, f"env BRIEF=1 {STEPS}", tests=True),
         Step("site", 40, "make site"),
         Step("make update", 25, "make test-updates BRIEF=1", tests=True),
@@ -136,7 +150,7 @@ QUICK = [
         Step("one seeded bug", 10, "make bugs LAB=2 BUG=P1 BRIEF=1", tests=True),
         Step("one mutant", 10, "make mutants N=1 SEED=1", tests=True),
         Step("one soak", 5, "make soak LAB=0 N=1 SIM=1 T=answered", tests=True),
-        Step("one tool", 5, "make test-tools 'T=help fits'", tests=True),
+        Step("one tool", 5, f"{ONE_FILE} make test-tools 'T=help fits'", tests=True),
         Step("one test, valgrind", 5, f"make valgrind {ONE_TEST}", tests=True),
     ),
 ]
