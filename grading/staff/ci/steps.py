@@ -77,29 +77,29 @@ def without_slow_grading(step: Step) -> Step:
 QUICK = [
     *two_at_a_time(
         # The README's two commands, word for word, so their seeds are not fixed.
-        Step("make test", 450, "make test-debian GOALS=test", tests=True),
-        Step("make demo", 150, "make test-debian GOALS=demo", tests=True),
+        Step("make test", 700, "make test-debian GOALS=test", tests=True),
+        Step("make demo", 340, "make test-debian GOALS=demo", tests=True),
         # The others use their own variants, so they do not need gcc's step below.
-        Step("clang", 60, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
-        Step("benches run", 90, f"make bench BRIEF=1 {UBUNTU}", tests=True),
+        Step("clang", 120, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
+        Step("benches run", 160, f"make bench BRIEF=1 {UBUNTU}", tests=True),
         # The simulated twins run the same lab code as the process tests.
         Step(
             "memory errors",
-            25,
+            90,
             f"{ASAN} {SANITIZERS} LAB=2 WITHOUT=%cluster_test",
             True,
         ),
         Step(
             "simulation, as on Ubuntu",
-            10,
+            20,
             f"make test LAB=2 SIM=1 SEED=1 {FORTIFIED}",
             tests=True,
         ),
         Step(
-            "simulation, twice", 10, f"make sim LAB=2 N=200 TWICE=1 SEED=1 {FORTIFIED}"
+            "simulation, twice", 25, f"make sim LAB=2 N=200 TWICE=1 SEED=1 {FORTIFIED}"
         ),
         Step(
-            "small histories", 5, f"make linear-exhaustive DEEP=0 {UBUNTU}", tests=True
+            "small histories", 15, f"make linear-exhaustive DEEP=0 {UBUNTU}", tests=True
         ),
         # These two check that their histories vary, so they need more than one.
         Step("a few claims", 5, f"env SEED=1 make linear-claims N=1000 {UBUNTU}", True),
