@@ -115,7 +115,7 @@ def main() -> int:
     try:
         return run(args)
     except suites.Ended as ended:
-        print("interrupted; the next run skips the steps that are recorded")
+        print("\ninterrupted; the next run skips the steps that have passed")
         return 128 + ended.args[0]
     except (OSError, Fatal) as error:
         print(f"ci: {error}", file=sys.stderr)
