@@ -76,12 +76,11 @@ def without_slow_grading(step: Step) -> Step:
 
 QUICK = [
     *two_at_a_time(
-        # The README's two commands, word for word, so their seeds are not fixed.
+        # The README's commands run word for word, so their seeds are not fixed.
         Step("make test", 700, "make test-debian GOALS=test", tests=True),
-        Step("make demo", 340, "make test-debian GOALS=demo", tests=True),
-        # The others use their own variants, so they do not need gcc's step below.
-        Step("clang", 120, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
+        # These build their own variants, so they can run before the step "gcc".
         Step("benches run", 160, f"make bench BRIEF=1 {UBUNTU}", tests=True),
+        Step("clang", 120, f"make objects VARIANT=asan CC=clang {SANITIZERS}"),
         # The simulated twins run the same lab code as the process tests.
         Step(
             "memory errors",
@@ -105,6 +104,8 @@ QUICK = [
         Step("a few claims", 5, f"env SEED=1 make linear-claims N=1000 {UBUNTU}", True),
         Step("a few histories", 5, f"make linear-random N=1000 SEED=1 {UBUNTU}", True),
     ),
+    # In the tree itself, it reuses the bare system and downloads of "make test".
+    Step("make demo", 150, "make test-debian GOALS=demo", tests=True),
     Step("gcc", 80, "make objects all"),
     Step("slow tests of grading/", 100, f"make test SEED=1 {ONLY_SLOW}", tests=True),
     *(
