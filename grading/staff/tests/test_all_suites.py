@@ -103,11 +103,11 @@ def test_an_interrupt_ends_all_suites_and_leaves_no_file(tmp_path):
     assert not list(tmp_path.glob("tools-*"))
 
 
-def test_make_test_omits_only_slow_programs_of_the_tools():
+def test_make_test_omits_only_slow_programs_of_the_tools(tmp_path):
     show = "$(foreach list,TESTS SLOW_TESTS WITH_TESTS,$(info $($(list))))$(error end)"
+    (tmp_path / "show.mk").write_text(show)
     said = subprocess.run(
-        ["make", "-f", "Makefile", "-f", "-", "test"],
-        input=show,
+        ["make", "-f", "Makefile", "-f", tmp_path / "show.mk", "test"],
         env={"PATH": os.environ["PATH"]},
         capture_output=True,
         text=True,
