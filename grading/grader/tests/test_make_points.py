@@ -298,6 +298,14 @@ def test_a_race_or_a_deadlock_costs_what_a_memory_error_costs(graded, by_the_gra
 
 
 @pytest.mark.slow
+def test_a_deduction_for_a_race_shows_the_report(standin, tmp_path):
+    files = course.answer({"seeds:safety-safe:1": ["data_race"]})
+    words = ["-f", "evasion", "--points", memory_check.OUT, *PROGRAMS, SANITIZED]
+    printed = run_tests(standin, tmp_path, files, *words)
+    assert printed.count("it is '1'") == 1, "the stand-in's report, shown once"
+
+
+@pytest.mark.slow
 def test_a_race_neither_hides_a_failure_nor_adds_to_it(by_the_grader):
     points = dict(safety=10, other=9, twin=11, search=12, seeds=12, memory=12, large=10)
     assert by_the_grader["race-before-a-failure"] == points
