@@ -240,9 +240,13 @@ def run_tests(standin, tree, files, *words):
     return run.stdout
 
 
-def by_make_points(standin, tree, files):
+def make_points(standin, tree, files):
     words = ["-f", "evasion", "--points", memory_check.OUT, *PROGRAMS, SANITIZED]
-    run_tests(standin, tree, files, *words)
+    return run_tests(standin, tree, files, *words)
+
+
+def by_make_points(standin, tree, files):
+    make_points(standin, tree, files)
     rows = [row for row in record.rows(f"{tree}/rows") if "got" in row]
     assert len(rows) == len({row["part"] for row in rows}), "a part has two rows"
     return {row["part"]: row["got"] if row.get("final", True) else None for row in rows}
@@ -300,8 +304,7 @@ def test_a_race_or_a_deadlock_costs_what_a_memory_error_costs(graded, by_the_gra
 @pytest.mark.slow
 def test_a_deduction_for_a_race_shows_the_report(standin, tmp_path):
     files = course.answer({"seeds:safety-safe:1": ["data_race"]})
-    words = ["-f", "evasion", "--points", memory_check.OUT, *PROGRAMS, SANITIZED]
-    printed = run_tests(standin, tmp_path, files, *words)
+    printed = make_points(standin, tmp_path, files)
     assert printed.count("it is '1'") == 1, "the stand-in's report, shown once"
 
 
@@ -320,8 +323,7 @@ def test_free_failures_are_reported(standin, graded, tmp_path):
     assert "make test LAB=1 T=&#x27;search sim: safety-first&#x27; SEED=1" in free
     assert "T=&#x27;nodes sim: safety-safe&#x27; SEED=2 SIM=1" in page
 
-    words = ["-f", "evasion", "--points", memory_check.OUT, *PROGRAMS, SANITIZED]
-    printed = run_tests(standin, tmp_path, SUBMISSIONS[name], *words)
+    printed = make_points(standin, tmp_path, SUBMISSIONS[name])
     assert re.findall(r"(?m)^failed .*: (\S+)$", printed) == [
         "other-safe",
         "safety-first",
@@ -339,8 +341,7 @@ def test_free_failures_are_reported(standin, graded, tmp_path):
 )
 def test_points_that_are_not_final_come_with_advice(finding, advice, standin, tmp_path):
     files = course.answer({"sim:search-first:1": [finding]})
-    words = ["-f", "evasion", "--points", memory_check.OUT, *PROGRAMS, SANITIZED]
-    printed = run_tests(standin, tmp_path, files, *words)
+    printed = make_points(standin, tmp_path, files)
     assert re.findall(r"(?m)^next +(.*?)(?::| on an idle)", printed) == advice
     assert ("not final" in printed) == bool(advice)
 
