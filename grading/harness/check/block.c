@@ -31,6 +31,7 @@ enum {
     NEEDED_DETAILS = 14,
     NEEDED_HINTS = 2,
     NEEDED_CALLS = 5,               // of a unit test
+    NEEDED_SHRUNK_CALLS = 12,       // of a shrunk sequence
     AFTER_CALLS = SCREEN_CAUSE + 6, // a rank behind a story's best calls
     VERDICT_BYTES = 400,            // on a terminal
     PRINTED_BYTES = 200,            // of a line
@@ -207,7 +208,9 @@ static int rank_of_detail(const struct trial *t, int line, int count)
     if (line >= t->calls.first_line &&
         line - t->calls.first_line < t->calls.count) {
         int rank = t->calls.ranks[line - t->calls.first_line];
-        bool is_needed = rank <= NEEDED_CALLS && t->cause != CAUSE_CRASH;
+        bool is_needed = t->calls.is_whole
+                             ? rank <= NEEDED_SHRUNK_CALLS
+                             : rank <= NEEDED_CALLS && t->cause != CAUSE_CRASH;
         return rank + (is_needed ? SCREEN_NEEDED : SCREEN_CAUSE);
     }
     if (t->cause == CAUSE_WAIT) // they only say how the test has waited

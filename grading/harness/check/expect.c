@@ -12,10 +12,12 @@
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
+#include "grading/harness/check/rule.h"
 #include "grading/harness/check/unit.h"
 
 enum {
@@ -163,6 +165,23 @@ void unit_fail_value(const char *file, int line, const char *got,
     va_end(arguments);
     unit_fail_at(file, line,
                  xasprintf("%s is %s; expected %s", description, got, want));
+}
+
+void rule_fail(const char *file, int line, const struct rule_text *rule,
+               const char *format, ...)
+{
+    char *observed = NULL;
+    va_list arguments;
+    va_start(arguments, format);
+    if (vasprintf(&observed, format, arguments) < 0)
+        abort();
+    va_end(arguments);
+    unit_rule(rule->section, rule->sentence);
+    const char *call = unit_last_call();
+    call += strspn(call, " ");
+    unit_fail_at(file, line,
+                 call[0] != '\0' ? xasprintf("%s: %s", call, observed)
+                                 : observed);
 }
 
 // This implements expect_true(helper(...)) and its relatives. The helper is a

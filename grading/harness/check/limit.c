@@ -22,8 +22,9 @@
 static const double MIN_REMAINDER_S = 0.001;
 
 static timer_t timer;
+static bool has_timer;
 static double limit_s;
-static double started_s;       // when limit_start was called
+static double started_s;       // when the timer was last restarted
 static double waited_before_s; // limit_waited_s() at that time
 static void (*on_timeout)(void);
 
@@ -103,15 +104,27 @@ bool limit_extend(pid_t running)
     return left_s > MIN_REMAINDER_S;
 }
 
+void limit_pause(void)
+{
+    if (has_timer)
+        set_timer(0);
+}
+
+void limit_restart(void)
+{
+    waited_before_s = limit_waited_s();
+    started_s = limit_clock_s(CLOCK_MONOTONIC);
+    if (has_timer)
+        set_timer(limit_s);
+}
+
 void limit_start(double seconds, void (*timed_out)(void))
 {
     struct sigevent event = {.sigev_notify = SIGEV_SIGNAL,
                              .sigev_signo = SIGRTMAX - 1};
     limit_s = seconds;
-    waited_before_s = limit_waited_s();
-    started_s = limit_clock_s(CLOCK_MONOTONIC);
     on_timeout = timed_out;
     signal(SIGRTMAX - 1, handle_timer);
-    if (timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)
-        set_timer(seconds);
+    has_timer = timer_create(CLOCK_MONOTONIC, &event, &timer) == 0;
+    limit_restart();
 }

@@ -18,6 +18,11 @@ enum {
 // usually does). Call it only once per process.
 void limit_start(double seconds, void (*timed_out)(void));
 
+// The first stops the timer of limit_start, and the second grants the whole
+// limit again. Without a timer, they do nothing.
+void limit_pause(void);
+void limit_restart(void);
+
 // Call it from `timed_out` if child processes do the test's work, as in a
 // search over faults. The limit then applies to their processor time. Restarts
 // the timer with what is left of it, or returns false if nothing is left.

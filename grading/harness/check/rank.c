@@ -25,7 +25,7 @@ enum {
 };
 
 // How much happens in a test. The simplest kind comes first.
-enum complexity { SCRIPTED, LOAD_OR_RARE_CASE, GENERATED_FAULTS };
+enum complexity { SCRIPTED, SEQUENCES, LOAD_OR_RARE_CASE, GENERATED_FAULTS };
 
 // The name of a test program says how it is linked (grading/make/tests.mk).
 // Only cluster tests and program tests start nodes.
@@ -44,8 +44,9 @@ static enum complexity complexity_of(const struct graded_test *test)
 {
     if (test->generated || test->faults > 0)
         return GENERATED_FAULTS;
-    return test->load || test->published_seeds > 0 ? LOAD_OR_RARE_CASE
-                                                   : SCRIPTED;
+    if (test->load || test->published_seeds > 0)
+        return LOAD_OR_RARE_CASE;
+    return test->has_sequences ? SEQUENCES : SCRIPTED;
 }
 
 // Returns a number that orders sections, such as 21001 for "2.10.1".

@@ -5,8 +5,9 @@
 // the student to start with it. The criteria are, the most important first:
 //
 //   1. Unit tests, then tests with simulated nodes, then tests with processes.
-//   2. Scripted tests, then tests with many clients or with many seeds for a
-//      rare case, then tests whose faults are enumerated or random.
+//   2. Scripted tests, then generated sequences of calls, then tests with many
+//      clients or with many seeds for a rare case, then tests whose faults are
+//      enumerated or random.
 //   3. The cause of the failure, in the order of enum cause.
 //   4. For unit tests, the section of the assignment. For other tests, their
 //      position in their program, which begins with the simplest scenario.

@@ -7,8 +7,13 @@
 //     ... checks ...
 //     unit_rule_end();
 //
-// trial.c implements the unit_ functions, which are called in the test's
-// process. rule.c implements rule_read, for the code that prints the report.
+// A core's rules are checked after each of its calls, by a file such as
+// lab2-pbservice/tests/views_rules.c. Each of those checks names its own rule:
+//
+//     rule_expect(&NUMBERS, now.number == old.number, "the view is %s", ...);
+//
+// trial.c and expect.c implement what is called in the test's process. rule.c
+// implements rule_read, for the code that prints the report.
 #ifndef GRADING_CHECK_RULE_H
 #define GRADING_CHECK_RULE_H
 
@@ -18,6 +23,22 @@
 // sentence that says what the whole test checks, under the label "aim".
 void unit_rule(const char *section, const char *sentence);
 void unit_rule_end(void);
+
+// One sentence of an assignment or a header, and the section that it is about.
+struct rule_text {
+    const char *section;
+    const char *sentence; // up to 255 bytes
+};
+
+// Fails the test unless `holds`, and cites the rule. The message begins with
+// the last recorded call (scenario.h). The format that follows `holds` says
+// what was observed; its arguments are evaluated only on failure. Unlike the
+// assertions of Check, it makes no system call when it passes.
+#define rule_expect(rule, holds, ...)                                          \
+    ((holds) ? (void)0 : rule_fail(__FILE__, __LINE__, rule, __VA_ARGS__))
+_Noreturn void rule_fail(const char *file, int line,
+                         const struct rule_text *rule, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 
 // If a check between these two calls fails, the run records a *wrong answer*: a
 // client of the running service saw a result that the lab's consistency rules

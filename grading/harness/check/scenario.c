@@ -33,6 +33,7 @@ enum { STATES_MAX = 64 };
 
 static struct scenario *shared_record; // NULL if this process runs no test
 static struct scenario *scenario; // the same, but NULL while recording is muted
+static bool is_off;               // see SCENARIO_OFF
 
 // This lock guards the record and the variables below. It is not a mutex of the
 // runtime, because locking one of those is an event in a simulation.
@@ -54,6 +55,7 @@ void scenario_watch(struct scenario *shared)
 {
     scenario = shared_record = shared;
     group_end = 0;
+    is_off = false;
 }
 
 void unit_scenario_mute(void)
@@ -63,9 +65,22 @@ void unit_scenario_mute(void)
     scenario = NULL;
 }
 
+void scenario_set_detail(enum scenario_detail detail)
+{
+    unit_scenario_mute();
+    is_off = detail == SCENARIO_OFF;
+    if (shared_record != NULL)
+        shared_record->is_whole = detail == SCENARIO_WHOLE;
+}
+
+bool unit_is_recording(void)
+{
+    return scenario != NULL;
+}
+
 void unit_scenario(const char *format, ...)
 {
-    scenario = shared_record;
+    scenario = is_off ? NULL : shared_record;
     if (scenario == NULL)
         return;
     va_list arguments;
@@ -147,6 +162,8 @@ void unit_calls_begin(const char *format, ...)
 
 void unit_calls_end(void)
 {
+    if (scenario == NULL)
+        return;
     pthread_mutex_lock(&lock);
     if (group_end > 0)
         scenario->count = group_end;
@@ -252,6 +269,8 @@ void unit_state(const char *name, const char *initial, const char *value)
 
 void unit_count(const char *name, uint64_t value)
 {
+    if (scenario == NULL)
+        return;
     char text[32];
     snprintf(text, sizeof text, "%" PRIu64, value);
     unit_state(name, "0", text);
@@ -261,7 +280,7 @@ void unit_count(const char *name, uint64_t value)
 
 const char *unit_last_call(void)
 {
-    return scenario != NULL ? last_call()->text : "";
+    return scenario != NULL && scenario->count > 0 ? last_call()->text : "";
 }
 
 const char *unit_last_result(void)

@@ -34,6 +34,10 @@ void unit_scenario(const char *format, ...) UNIT_PRINTF(1);
 // long random run, whose last calls explain nothing.
 void unit_scenario_mute(void);
 
+// Returns whether calls are being recorded. Most generated sequences
+// (sequence.h) are not, so ask before you compute a text just for the record.
+bool unit_is_recording(void);
+
 // Records a call with its arguments. Do so before making the call, which may
 // crash.
 void unit_call(const char *format, ...) UNIT_PRINTF(1);
@@ -75,9 +79,10 @@ unsigned unit_calls(void);
 // --- For the code that runs tests ------------------------------------------
 
 enum {
-    SCENARIO_CALLS = 256, // only this many of the latest calls are kept
-    SCENARIO_LISTED = 20, // a failure lists at most this many
-    SCENARIO_TEXT = 160,  // bytes of each text, with its NUL
+    SCENARIO_CALLS = 256,       // only this many of the latest calls are kept
+    SCENARIO_LISTED = 20,       // a failure lists at most this many
+    SCENARIO_WHOLE_LISTED = 80, // or this many, with SCENARIO_WHOLE
+    SCENARIO_TEXT = 160,        // bytes of each text, with its NUL
 };
 
 // The record of a scenario. It starts out zeroed.
@@ -85,6 +90,7 @@ struct scenario {
     char title[SCENARIO_TEXT]; // "" if it has none
     bool observes;             // the parent sets what unit_observes returns
     bool could_observe;        // the test has called unit_observes
+    bool is_whole;             // see SCENARIO_WHOLE
     unsigned count;            // calls so far; repetitions count once
     struct scenario_call {
         char text[SCENARIO_TEXT];
@@ -97,6 +103,16 @@ struct scenario {
 // Call it in the test's process. From now on, calls are recorded in `shared`.
 void scenario_watch(struct scenario *shared);
 
+enum scenario_detail {
+    SCENARIO_OFF,     // nothing is recorded, even after unit_scenario
+    SCENARIO_EXCERPT, // a failure lists the calls that seem most relevant
+    SCENARIO_WHOLE,   // each call matters, so a failure lists all that fit
+};
+
+// Forgets the calls so far, and sets the detail of the following scenarios. A
+// test starts with SCENARIO_EXCERPT.
+void scenario_set_detail(enum scenario_detail detail);
+
 // Says where the list of calls is in a failure's message. A report that is
 // short of space uses it to drop the least relevant lines.
 struct scenario_list {
@@ -104,7 +120,8 @@ struct scenario_list {
     int count;      // lines in the list, with the heading
     // The rank of each line: 0 for the heading, 1 for the most relevant call, 2
     // for the next, and so on.
-    int ranks[1 + SCENARIO_LISTED];
+    int ranks[1 + SCENARIO_WHOLE_LISTED];
+    bool is_whole; // see SCENARIO_WHOLE
 };
 
 // Returns `message` followed by the most relevant calls, and describes these

@@ -133,7 +133,7 @@ static bool is_repeated_later(const struct candidate *calls, int i, int count)
 //
 //   1. It is noise: a poll that changes nothing and recurs later, or a call
 //      about another server or shard. The very last call is never noise. Noise
-//      does not add to the age of earlier calls.
+//      does not add to the age of earlier calls. A shrunk sequence has none.
 //   2. It is one of the last NAMED_CALLS to change a state that the message
 //      names. It is a likely cause however old it is, so its age is ignored.
 //   3. It is relevant: one of the last calls, or a change of a state that the
@@ -155,7 +155,9 @@ static void assign_costs(const struct scenario *scenario, const char *message,
         bool is_in_message = names_effect(message, call);
         bool is_poll =
             !is_recent && !changes && is_repeated_later(calls, i, count);
-        if (is_poll || (age > 0 && is_unrelated(message, calls[i].text)))
+        bool is_noise =
+            is_poll || (age > 0 && is_unrelated(message, calls[i].text));
+        if (is_noise && !scenario->is_whole)
             calls[i].cost += NOISE_COST;
         else if (age > 0 && is_in_message && likely_causes < NAMED_CALLS)
             calls[i].cost = ++likely_causes - RELEVANT_BONUS;
@@ -169,16 +171,16 @@ static void assign_costs(const struct scenario *scenario, const char *message,
     }
 }
 
-// Ranks up to SCENARIO_LISTED calls, the cheapest first. Among equal costs, the
-// later call wins.
+// Ranks up to `listed` calls, the cheapest first. Among equal costs, the later
+// call wins.
 //
 // A call whose text is indented is a detail of its `parent`, the nearest call
 // above it that is not. It makes no sense alone, so the parent is ranked just
 // before it.
-static void assign_ranks(struct candidate *calls, int count)
+static void assign_ranks(struct candidate *calls, int count, int listed)
 {
     int rank = 0;
-    while (rank < count && rank < SCENARIO_LISTED) {
+    while (rank < count && rank < listed) {
         int best = 0; // becomes the cheapest call that has no rank yet
         for (int i = 0; i < count; i++)
             if (calls[best].rank != 0 ||
@@ -189,7 +191,7 @@ static void assign_ranks(struct candidate *calls, int count)
             parent--;
         if (parent != best && calls[parent].rank == 0)
             calls[parent].rank = ++rank;
-        if (rank < SCENARIO_LISTED)
+        if (rank < listed)
             calls[best].rank = ++rank;
     }
 }
@@ -203,13 +205,15 @@ char *scenario_explain(const struct scenario *scenario, char *message,
         return message;
     struct candidate calls[SCENARIO_CALLS];
     assign_costs(scenario, message, calls, count);
-    assign_ranks(calls, count);
+    assign_ranks(calls, count,
+                 scenario->is_whole ? SCENARIO_WHOLE_LISTED : SCENARIO_LISTED);
 
     // A report that is short of space drops the calls with the worst ranks. So
     // `list` records where the calls are in the message, and their ranks.
     // `first_line` counts from the message's second line, so it equals the
     // number of newlines so far.
-    *list = (struct scenario_list){.count = 1}; // the heading
+    *list = (struct scenario_list){.count = 1, // the heading
+                                   .is_whole = scenario->is_whole};
     for (const char *at = message; *at != '\0'; at++)
         list->first_line += *at == '\n';
     char *text = NULL;

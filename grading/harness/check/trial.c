@@ -253,6 +253,12 @@ static void watch_usage(void)
     usage_watch(own->cpu_limit_s, end_greedy);
 }
 
+void trial_limit_stalls(double cpu_limit_s)
+{
+    page->cpu_limit_s = cpu_limit_s;
+    usage_set_cpu_limit(cpu_limit_s);
+}
+
 static void close_own(const int fds[2])
 {
     for (int i = 0; i < 2; i++)
@@ -260,7 +266,7 @@ static void close_own(const int fds[2])
             close(fds[i]);
 }
 
-static void discard_output(void)
+void trial_discard_output(void)
 {
     int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
     if (null < 0)
@@ -273,7 +279,7 @@ static void discard_output(void)
 static void enter_test(void)
 {
     if (page->scenario.observes)
-        discard_output();
+        trial_discard_output();
     self_get()->on_unsolved = note_unsolved;
     if (setting("UNIT_GDB") != NULL)
         leave_interrupts_to_gdb();
@@ -592,6 +598,20 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
     munmap(done, sizeof *done);
     focus_use(page != NULL ? &page->focus : NULL);
     current = outer;
+}
+
+enum finding trial_try(void (*body)(void *arg), void *arg)
+{
+    struct graded_test test = *current;
+    test.test = NULL;
+    test.run = body;
+    test.arg = arg;
+    const struct trial_options options = {
+        .suite = "try", .fork = true, .limit_s = page->limit_s};
+    struct trial t;
+    trial_run(&test, &options, &t);
+    trial_release(&t);
+    return t.finding;
 }
 
 static bool is_same_failure(const struct trial *a, const struct trial *b)

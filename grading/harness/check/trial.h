@@ -62,6 +62,17 @@ void trial_release(struct trial *t);
 void trial_add_changes(const struct graded_test *test,
                        const struct trial_options *o, struct trial *t);
 
+// In a test's process, or in one that it has forked: runs `body` in a new
+// process, with the limits of the running test. Returns how that has ended.
+enum finding trial_try(void (*body)(void *arg), void *arg);
+
+// In the test's process: from now on, the test may use this much processor time
+// between two calls of usage_note_progress, and any amount in all.
+void trial_limit_stalls(double cpu_limit_s);
+
+// Sends all that this process prints to /dev/null.
+void trial_discard_output(void);
+
 // In the test's process: if a check fails from now on, that is the cause. No
 // rule of the assignment is cited for CAUSE_CRASH and CAUSE_OTHER.
 void trial_cause(enum cause cause);

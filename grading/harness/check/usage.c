@@ -117,6 +117,8 @@ char *usage_explain(enum finding finding, const char *who, double cpu_limit_s)
 
 // usage_watch sets these for the signal handler.
 static double own_cpu_limit_s;
+static double progressed_s; // the processor time at the last progress
+static volatile sig_atomic_t has_progressed; // since the last check
 static bool measures_memory;
 static int64_t output_before; // earlier tests may have printed to the same file
 static void (*on_exceeded)(enum finding finding);
@@ -136,10 +138,13 @@ static void check_own_usage(int signal_number)
     int saved_errno = *error;
     struct rusage own;
     getrusage(RUSAGE_SELF, &own);
+    if (has_progressed)
+        progressed_s = limit_cpu_s(RUSAGE_SELF);
+    has_progressed = false;
     struct usage used = {
         .memory = measures_memory ? (int64_t)own.ru_maxrss * KIB : -1,
         .output = output_size() - output_before,
-        .cpu_s = limit_cpu_s(RUSAGE_SELF),
+        .cpu_s = limit_cpu_s(RUSAGE_SELF) - progressed_s,
     };
     enum finding finding = usage_check(used, own_cpu_limit_s);
     if (finding != FINDING_PASSED)
@@ -147,9 +152,20 @@ static void check_own_usage(int signal_number)
     *error = saved_errno;
 }
 
+void usage_set_cpu_limit(double cpu_limit_s)
+{
+    own_cpu_limit_s = cpu_limit_s;
+}
+
+void usage_note_progress(void)
+{
+    has_progressed = true;
+}
+
 void usage_watch(double cpu_limit_s, void (*exceeded)(enum finding finding))
 {
     own_cpu_limit_s = cpu_limit_s;
+    progressed_s = 0; // a forked process starts with no processor time
     on_exceeded = exceeded;
     output_before = output_size();
     // The memory of a sanitizer or of valgrind would count as the test's.

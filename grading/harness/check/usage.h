@@ -14,7 +14,8 @@
 //   MEMORY_MIB         the resident memory of a node or of a unit test
 //   SIMULATION_MIB     the resident memory of a simulation with all its nodes
 //   OUTPUT_MIB         the size of a process's output, or of a file
-//   NODE_S             a node's processor time while its test makes no progress
+//   NODE_S             a node's processor time while its test makes no
+//                      progress, and that of one generated move (sequence.h)
 //   UNIT_TEST_PERCENT  a graded unit test's processor time, as a share of its
 //                      time limit
 #ifndef GRADING_CHECK_USAGE_H
@@ -68,5 +69,11 @@ char *usage_explain(enum finding finding, const char *who, double cpu_limit_s);
 // From now on, checks this process periodically while it computes. If it
 // exceeds a limit, calls `exceeded` from a signal handler.
 void usage_watch(double cpu_limit_s, void (*exceeded)(enum finding finding));
+
+// Replaces the limit of processor time that usage_watch has set.
+void usage_set_cpu_limit(double cpu_limit_s);
+
+// Lets that limit count from now on. It is fast enough to call very often.
+void usage_note_progress(void);
 
 #endif
