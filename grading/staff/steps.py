@@ -2,8 +2,9 @@
 
     [LAB=2] [STEP=6] [BRIEF=1] python3 -Bm grading.staff.steps
 
-In a real handout, `make test STEP=N` must pass with only the steps up to N solved.
-It must fail once the mistake of the step's story is planted there, which is the seeded
+In a real handout, `make test STEP=N` must pass with only the steps up to N solved, both
+as in the reference and as in the sample `different`, with several seeds. It must fail
+once the mistake of the step's story is planted in the reference, which is the seeded
 bug with the field `Step: N`. The assignment's pages are checked first, without a run.
 STEP=0 checks only those. With BRIEF=1, as in CI, one step of one assignment runs.
 
@@ -13,15 +14,22 @@ The output ends in "N passed, N failed". The exit status is 1 if a check has fai
 import os
 import re
 import sys
-from collections.abc import Iterator
+import tempfile
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from grading.staff.bugs import rules, tables
+from grading.staff.samples import solutions
 from grading.support import processors, record, suites, workbench
 from handout import api, assignments, labs, outline, regions, tree
 
 PLACE = "build/steps"
 BRIEF_ASSIGNMENT, BRIEF_STEP = "2", 4
+SAMPLE = "different.patch"
+# The first seed runs the step's whole command. The others leave out the tests with
+# processes, since each of these has a simulated twin.
+REFERENCE_SEEDS, SAMPLE_SEEDS = (1, 2, 3), (4, 5)
+WITHOUT_PROCESSES = "WITHOUT=%cluster_test %program_test"
 CODE = re.compile(rf"\b{api.CODE}\b")
 
 Row = dict[str, Any]
@@ -135,6 +143,7 @@ class Student:
         self.handout = tree.Handout(assignment.reference, assignment.number)
         self.top = f"{PLACE}/lab{assignment.name}"
         self.log = ""
+        self.added: set[str] = set()  # files of the sample that the handout lacks
         if not self._has_same_files():
             workbench.remove(self.top)
 
@@ -154,19 +163,38 @@ class Student:
         form = labs.LABS[self.assignment.number].log
         return regions.render(path, pieces, solved, self.handout.there, form).encode()
 
-    def run(self, step: int, bug: tables.Bug | None) -> tuple[bool, list[Row]]:
-        """Solves the steps up to this one, plants the bug if there is one, and runs
-        the step's command. Returns whether it succeeded, and its rows."""
+    def _write(self, files: solutions.Files, name: str) -> None:
+        """Replaces the student's files. The logs of the next runs get this name."""
+        for path in self.added:
+            os.remove(f"{self.top}/{path}")
+        self.added = files.keys() - self.handout.files.keys()
+        tree.write_tree(self.handout.files, files, self.top)
+        self.log = f"{self.top}-{name}.log"
+
+    def write_reference(self, step: int, bug: tables.Bug | None = None) -> None:
+        """Solves the steps up to this one, and plants the bug if there is one."""
         texts = {path: tree.text_of(path) for path in self.assignment.written}
         if bug is not None:
             texts.update(tables.plant(bug))
         solved = {path: self._solved(path, texts[path], step) for path in texts}
-        tree.write_tree(self.handout.files, solved, self.top)
+        self._write(solved, f"step{step}{'-' + bug.id if bug else ''}")
+
+    def write_sample(self, step: int) -> None:
+        series = tree.text_of(f"{solutions.HERE}/lab{self.assignment.name}/{SAMPLE}")
+        starter = {path: self.handout.files[path] for path in self.assignment.written}
+        with tempfile.NamedTemporaryFile("w", encoding="utf-8") as patch:
+            patch.write(solutions.first_steps(series, step))
+            patch.flush()
+            self._write(solutions.patched(starter, [patch.name]), f"step{step}-sample")
+
+    def run(self, step: int, seed: int = 1) -> tuple[bool, list[Row]]:
+        """Runs the step's command. Returns whether it succeeded, and its rows."""
         rows = f"{self.top}/build/tests-debug.jsonl"
         if os.path.exists(rows):
             os.remove(rows)
-        self.log = f"{self.top}-step{step}{'-' + bug.id if bug else ''}.log"
-        goals = [*self.assignment.command(step).split()[1:], "SEED=1"]
+        goals = [*self.assignment.command(step).split()[1:], f"SEED={seed}"]
+        if seed > 1:
+            goals.append(WITHOUT_PROCESSES)
         succeeded = suites.make(goals, self.log, processors.count(), self.top)
         return succeeded, list(record.rows(rows))
 
@@ -191,18 +219,28 @@ def has_failure(rows: list[Row]) -> bool:
     return any(row["verdict"] in ("fail", "timeout") or "noted" in row for row in rows)
 
 
+def faults_of_seeds(student: Student, step: int, seeds: Iterable[int]) -> Iterator[str]:
+    """Runs correct code, until a seed fails."""
+    for seed in seeds:
+        succeeded, rows = student.run(step, seed)
+        if not succeeded:
+            yield f"seed {seed} fails with the steps so far ({student.log}):"
+            yield suites.tail(student.log)
+            return
+        if seed == 1:
+            yield from faults_of_selection(student.assignment, step, rows)
+
+
 def faults_of_runs(student: Student, step: int) -> Iterator[str]:
-    assignment = student.assignment
-    succeeded, rows = student.run(step, None)
-    if not succeeded:
-        yield f"it fails with the steps so far ({student.log}):"
-        yield suites.tail(student.log)
-        return
-    yield from faults_of_selection(assignment, step, rows)
-    for bug in assignment.mistakes(step):
-        succeeded, rows = student.run(step, bug)
+    student.write_reference(step)
+    yield from faults_of_seeds(student, step, REFERENCE_SEEDS)
+    for bug in student.assignment.mistakes(step):
+        student.write_reference(step, bug)
+        succeeded, rows = student.run(step)
         if succeeded or not has_failure(rows):
             yield f"no test fails with {bug.id}, {bug.title} ({student.log})"
+    student.write_sample(step)
+    yield from faults_of_seeds(student, step, SAMPLE_SEEDS)
 
 
 # --- all checks --------------------------------------------------------------
@@ -260,6 +298,11 @@ def main() -> int:
 if __name__ == "__main__":
     try:
         sys.exit(main())
-    except (regions.MarkError, tables.BadBug, tree.Unusable) as problem:
+    except (
+        regions.MarkError,
+        solutions.BadSample,
+        tables.BadBug,
+        tree.Unusable,
+    ) as problem:
         print(problem, file=sys.stderr)
         sys.exit(2)

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from grading.staff import steps
+from grading.staff.samples import solutions
 from grading.staff.tests.builders import run
 from handout import api, outline, regions, texts, tree
 
@@ -147,15 +148,24 @@ def test_a_changed_signature_and_an_unexplained_code_are_found(lab2):
 
 
 class ScriptedStudent:
-    """Its run without a bug ends as `plain` says, and each other one as `buggy`."""
+    """Its runs without a bug end as `plain` says, and the others as `buggy`. The run
+    that `failing` names, such as ("sample", 4), fails."""
 
-    def __init__(self, assignment, log, plain, buggy):
+    def __init__(self, assignment, log, plain, buggy, failing=None):
         self.assignment, self.log = assignment, log
-        self.plain, self.buggy = plain, buggy
+        self.plain, self.buggy, self.failing = plain, buggy, failing
         Path(log).touch()
 
-    def run(self, step, bug):
-        succeeded, verdict, section = self.buggy if bug else self.plain
+    def write_reference(self, step, bug=None):
+        self.code = "buggy" if bug else "reference"
+
+    def write_sample(self, step):
+        self.code = "sample"
+
+    def run(self, step, seed=1):
+        if (self.code, seed) == self.failing:
+            return False, []
+        succeeded, verdict, section = self.buggy if self.code == "buggy" else self.plain
         rows = [
             {"suite": "", "name": text, "verdict": verdict, "section": section}
             for text in self.assignment.selections[step]
@@ -184,3 +194,17 @@ def test_a_step_must_pass_alone_and_fail_with_its_mistake(
 ):
     student = ScriptedStudent(lab2, str(tmp_path / "log"), plain, buggy)
     assert (not list(steps.faults_of_runs(student, 1))) == is_good
+
+
+@pytest.mark.parametrize("failing", [("reference", 3), ("sample", 5)])
+def test_a_step_must_pass_in_both_designs_with_each_seed(lab2, tmp_path, failing):
+    student = ScriptedStudent(lab2, str(tmp_path / "log"), PASSES, FAILS, failing)
+    assert f"seed {failing[1]} fails" in next(steps.faults_of_runs(student, 1))
+
+
+def test_a_sample_is_cut_off_after_a_step():
+    series = "Step 1\n+a\n+Step 2\nStep 3\n+b\n"
+    assert solutions.first_steps(series, 2) == "Step 1\n+a\n+Step 2\n"
+    assert solutions.first_steps(series, 3) == series
+    with pytest.raises(solutions.BadSample):
+        solutions.first_steps("+a\n", 1)
