@@ -1,96 +1,39 @@
 // The core of the view service. Each test is a sequence of pings and ticks, and
-// after each of them the rules V1 to V5 are checked.
+// views_rules.c judges each of these calls.
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "common/runtime/alloc.h"
-#include "common/runtime/random.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
 #include "lab2-pbservice/tests/points.h"
-#include "lab2-pbservice/views.h"
+#include "lab2-pbservice/tests/views_rules.h"
 
 static struct views *views;
-static struct view before; // the view after the last ping or tick
 
 static void begin(void)
 {
-    unit_scenario("at a new view service");
-    views_free(views); // an earlier scenario's
-    views = views_new();
-    before = views_current(views);
-}
-
-static const char *shown_view(const struct view *v)
-{
-    return unit_text("view %u (primary '%s', backup '%s')", (unsigned)v->number,
-                     v->primary.text, v->backup.text);
-}
-
-static void expect_change(bool holds, const struct view *now, const char *rule)
-{
-    ck_assert_msg(holds, "%s changes %s to %s; expected %s", unit_last_call(),
-                  shown_view(&before), shown_view(now), rule);
-}
-
-// What must hold after each ping and tick: V1, V2, V4 and V5 of views.h.
-static void check_rules(bool was_acknowledged)
-{
-    struct view now = views_current(views);
-    if (now.number == before.number &&
-        node_name_equal(&now.primary, &before.primary) &&
-        node_name_equal(&now.backup, &before.backup)) {
-        ck_assert_msg(views_acknowledged(views) || !was_acknowledged,
-                      "after %s, views_acknowledged is false; expected true, "
-                      "since view %u was acknowledged before",
-                      unit_last_call(), (unsigned)now.number);
-        return;
-    }
-    unit_effect("%s", shown_view(&now));
-    expect_change(now.number == before.number + 1, &now, "the next number");
-    expect_change(!node_name_is_none(&now.primary), &now, "a primary");
-    expect_change(strcmp(now.primary.text, now.backup.text) != 0, &now,
-                  "two different servers");
-    if (before.number > 0) {
-        expect_change(node_name_equal(&now.primary, &before.primary) ||
-                          node_name_equal(&now.primary, &before.backup),
-                      &now, "a primary that was a member of the old view");
-        expect_change(!node_name_equal(&now.primary, &before.primary) ||
-                          !node_name_equal(&now.backup, &before.backup),
-                      &now, "a new number only with other members");
-        expect_change(was_acknowledged || !views_acknowledged(views), &now,
-                      "views_acknowledged to be false for the new view");
-    }
-    before = now;
+    views = judged_views_new();
 }
 
 static void ping(const char *name, uint64_t number)
 {
-    bool acknowledged = views_acknowledged(views);
-    unit_call("views_ping(\"%s\", %u)", name, (unsigned)number);
-    views_ping(views, name, number);
-    check_rules(acknowledged);
+    judged_views_ping(name, number);
 }
 
 static void tick(void)
 {
-    bool acknowledged = views_acknowledged(views);
-    unit_call("views_tick()");
-    views_tick(views);
-    check_rules(acknowledged);
+    judged_views_tick();
 }
 
 static void expect_at(int line, uint64_t number, const char *primary,
                       const char *backup)
 {
     struct view now = views_current(views);
+    struct view wanted = {number, node_name_of(primary), node_name_of(backup)};
     if (now.number != number || strcmp(now.primary.text, primary) != 0 ||
         strcmp(now.backup.text, backup) != 0)
-        unit_fail_value(__FILE__, line, shown_view(&now),
-                        unit_text("view %u (primary '%s', backup '%s')",
-                                  (unsigned)number, primary, backup),
+        unit_fail_value(__FILE__, line, shown_view(&now), shown_view(&wanted),
                         "views_current");
 }
 #define expect(...) expect_at(__LINE__, __VA_ARGS__)
@@ -106,7 +49,6 @@ static void pass(int ticks, const struct pings *who_pings)
     for (const struct pings *p = who_pings; p->name != NULL; p++)
         round = unit_text("%s, views_ping(\"%s\", %u)", round, p->name,
                           (unsigned)p->number);
-    const uint64_t number = before.number;
     unit_calls_begin("%d times: %s", ticks, round);
     for (int i = 0; i < ticks; i++) {
         tick();
@@ -114,8 +56,6 @@ static void pass(int ticks, const struct pings *who_pings)
             ping(p->name, p->number);
     }
     unit_calls_end();
-    if (before.number != number)
-        unit_effect("%s", shown_view(&before));
 }
 #define PASS(ticks, ...) pass(ticks, (struct pings[]){__VA_ARGS__, {NULL, 0}})
 
@@ -580,90 +520,6 @@ static void invalid_pings_change_nothing(void *arg)
     expect_pings_to_count_when_full();
 }
 
-// --- Anything --------------------------------------------------------------
-
-enum {
-    RUNS = 100,
-    STEPS = 2000,
-    SERVERS = 4,
-};
-
-// A correct server: it adopts each view that it learns of.
-struct life {
-    char name[8];
-    uint64_t number; // that it pings with
-    uint64_t empty;  // the view in which it restarted as a member; 0: none
-    bool silent;
-};
-
-static bool has_place(const struct view *v, const char *name)
-{
-    return strcmp(v->primary.text, name) == 0 ||
-           strcmp(v->backup.text, name) == 0;
-}
-
-static void step(struct random *r, struct life *lives)
-{
-    struct life *l = &lives[random_below(r, SERVERS)];
-    struct view old = views_current(views);
-    bool first = old.number == 1 && !views_acknowledged(views);
-    switch (random_below(r, 100)) {
-    case 0:
-        l->silent = !l->silent;
-        return;
-    case 1:
-        l->number = 0;
-        l->silent = false;
-        l->empty = has_place(&old, l->name) && !first ? old.number : 0;
-        break;
-    case 2:
-    case 3:
-    case 4:
-    case 5:
-    case 6:
-    case 7:
-    case 8:
-    case 9:
-        tick();
-        break;
-    default:
-        break;
-    }
-    if (!l->silent) {
-        ping(l->name, l->number);
-        if (random_below(r, 4) != 0) // sometimes the reply is lost
-            l->number = views_current(views).number;
-    }
-    struct view now = views_current(views);
-    if (now.number == old.number || old.number == 0)
-        return;
-    for (int i = 0; i < SERVERS; i++) // V3
-        ck_assert_msg(lives[i].empty != old.number ||
-                          strcmp(lives[i].name, now.primary.text) != 0,
-                      "views_current is %s; %s must not be its primary, since "
-                      "it has restarted (pinged with 0) in %s",
-                      shown_view(&now), lives[i].name, shown_view(&old));
-}
-
-static void the_rules_hold_for_random_pings(void *arg)
-{
-    struct random r;
-    random_init(&r, random_seed());
-    uint64_t views_seen = 0;
-    for (int run = 0; run < RUNS; run++) {
-        begin();
-        struct life lives[SERVERS] = {{"s0", 0, 0, false},
-                                      {"s1", 0, 0, false},
-                                      {"s2", 0, 0, false},
-                                      {"s3", 0, 0, false}};
-        for (int i = 0; i < STEPS; i++)
-            step(&r, lives);
-        views_seen += views_current(views).number;
-    }
-    expect_gt(views_seen, 3 * RUNS, "the number of views in %d random runs",
-              RUNS); // enough views
-}
-
 // --- The registry ----------------------------------------------------------
 
 #define GRADED(...) WEIGHTED_TEST("2a", __VA_ARGS__)
@@ -750,8 +606,7 @@ static const struct graded_test tests[] = {
                 an_empty_server_never_becomes_primary,
                 an_idle_server_never_becomes_primary,
                 a_dead_backup_never_becomes_primary,
-                a_lone_restarted_primary_is_never_its_own_backup,
-                the_rules_hold_for_random_pings),
+                a_lone_restarted_primary_is_never_its_own_backup),
     GRADED("1.5", 0, GRADED_SAFETY,
            "a view lasts until its primary acknowledges it",
            a_view_lasts_until_its_primary_acknowledges_it,
