@@ -17,7 +17,7 @@
 //     static const struct sequence_move moves[] = {
 //         {ping, .step = 1, .weight = 8},
 //         {tick, .step = 2, .weight = 3},
-//         {NULL},
+//         {.make = NULL},
 //     };
 //
 // The engine repeats and shrinks a sequence by giving a move's picks other

@@ -122,7 +122,7 @@ static void check_totals(void)
 static const struct sequence_move moves[] = {
     {add, .step = 1, .weight = 3},
     {double_it, .step = 2, .weight = 1},
-    {NULL},
+    {.make = NULL},
 };
 static const struct sequence_core core = {begin, end, moves, check_totals};
 
