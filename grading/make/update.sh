@@ -71,3 +71,4 @@ while read -r path kind before after; do
 done <"$new/.changes"
 put "$new/MANIFEST" MANIFEST
 echo "this tree is up to date with $from"
+[ ! -f grading/make/update-stubs ] || sh grading/make/update-stubs

@@ -1,0 +1,90 @@
+"""A student of an earlier release, who runs `make update` half-way through a lab.
+
+The student writes the old release's solution, but only for the steps so far. After the
+update, the student writes the functions that today's starter code asks for, and no
+others. Releases before 10.0 had no steps, so a function's step is today's.
+"""
+import subprocess
+import tempfile
+from pathlib import Path
+
+from grading.staff.samples.solutions import BadSample, Files
+from handout import assignments, owned, regions
+
+NEVER = 1000  # the step of a function that students no longer write
+
+
+def todays_regions(assignment: str) -> list[regions.Piece]:
+    number, form = assignments.split(assignment)
+    files = owned.owned_files(".", int(number), form)
+    return [piece for pieces in files.values() for piece in pieces if piece.step]
+
+
+def middle_step(assignment: str) -> int:
+    return max((piece.step for piece in todays_regions(assignment)), default=0) // 2
+
+
+def merged(base: bytes, one: bytes, other: bytes, path: str) -> bytes:
+    """Combines two edits of a file."""
+    with tempfile.TemporaryDirectory(prefix="sample-") as place:
+        for name, content in (("base", base), ("one", one), ("other", other)):
+            Path(place, name).write_bytes(content)
+        command = ["git", "merge-file", "--stdout", "one", "base", "other"]
+        merge = subprocess.run(command, cwd=place, capture_output=True, check=False)
+    if merge.returncode != 0:
+        raise BadSample(f"the update has changed lines of {path} that students write")
+    return merge.stdout
+
+
+class Work:
+    def __init__(self, old_sources: str, assignment: str, last_step: int) -> None:
+        number, self.form = assignments.split(assignment)
+        self.labs = range(int(number) + 1)
+        self.last_step = last_step
+        self.old = owned.owned_files(old_sources, int(number), self.form)
+        self.tasks = {
+            piece.stub: piece
+            for piece in todays_regions(assignment)
+            if regions.SAYS_SO.search(piece.stub or "")
+        }
+
+    def _step_of(self, piece: regions.Piece, following: int) -> int:
+        """A region without a named stub is a helper of the function that follows it."""
+        if piece.step:
+            return piece.step
+        if piece.stub in self.tasks:
+            return self.tasks[piece.stub].step
+        return NEVER if regions.SAYS_SO.search(piece.stub or "") else following
+
+    def _written(self, path: str, last_step: int) -> bytes:
+        """The old file, with the steps up to this one solved."""
+        pieces: list[regions.Piece] = []
+        step = NEVER - 1
+        for piece in reversed(self.old[path]):
+            if piece.kind == "solution":
+                step = self._step_of(piece, min(step, NEVER - 1))
+                if step <= last_step:
+                    piece = piece._replace(part="solved")
+            pieces.insert(0, piece)
+        text = regions.render(path, pieces, ["solved"], self.labs, self.form)
+        return text.encode()
+
+    def before_update(self) -> Files:
+        return {path: self._written(path, self.last_step) for path in self.old}
+
+    def _with_new_tasks(self, content: bytes) -> bytes:
+        """Writes the functions whose stubs the update has added."""
+        text = content.decode()
+        for piece in self.tasks.values():
+            text = text.replace(f"{piece.stub}\n", "".join(piece.lines[1:-1]))
+        return text.encode()
+
+    def finished(self, top: str, todays_solution: Files) -> Files:
+        """The files after the remaining steps, given the updated tree at `top`."""
+        files = dict(todays_solution)  # for the files that the update has replaced
+        for path, stopped in self.before_update().items():
+            if stopped != self._written(path, 0):
+                updated = Path(top, path).read_bytes()
+                rest = self._written(path, NEVER - 1)
+                files[path] = self._with_new_tasks(merged(stopped, updated, rest, path))
+        return files
