@@ -129,8 +129,9 @@ int command_sequential(const struct arguments *arguments)
     const struct mr_app *app;
     char *why = prepare_app(o, &app);
     if (why == NULL)
-        why = sequential_run(app, o->arg, o->beside.files, o->beside.file_count,
-                             (uint32_t)o->reduces, o->out);
+        why = sequential_run_as_command(app, o->arg, o->beside.files,
+                                        o->beside.file_count,
+                                        (uint32_t)o->reduces, o->out);
     return why == NULL ? 0 : complain(EXIT_USAGE, why);
 }
 

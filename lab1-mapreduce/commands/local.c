@@ -47,6 +47,7 @@ int command_local(const struct arguments *arguments)
     char *why = prepare(o, &job);
     if (why != NULL)
         return complain(EXIT_USAGE, why);
+    output_drop_on_signal(&job.output, job.spec.reduces);
 
     struct node *node = NULL; // only where a harness wants to see one
     int err = ERR_OK;

@@ -9,14 +9,21 @@
 #include <stdlib.h>
 #include <sys/xattr.h>
 
+#include "common/program/program.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
 #include "common/runtime/folder.h"
 #include "common/runtime/log.h"
+#include "common/runtime/process.h"
 #include "common/runtime/random.h"
+#include "common/runtime/ticker.h"
 
-enum { COUNT_TEXT_MAX = 16 }; // bytes of a count in decimal
+enum {
+    COUNT_TEXT_MAX = 16, // bytes of a count in decimal
+    SIGNAL_MS = 20,      // from one look for a signal to the next
+    REMOVE_TRIES = 10,   // while another thread may still create files
+};
 
 static const char PARTS_ATTRIBUTE[] = "user.mr.parts";
 
@@ -48,6 +55,15 @@ static void release(struct output *out)
     *out = (struct output){0};
 }
 
+bool output_is_unfinished(const char *out)
+{
+    char *temporary = xasprintf("%s/_temporary", out);
+    bool empty;
+    int err = folder_is_empty(temporary, &empty);
+    free(temporary);
+    return err == ERR_OK;
+}
+
 // Makes OUT, or finds it empty.
 static char *make_outer(const char *path, bool *made)
 {
@@ -63,9 +79,14 @@ static char *make_outer(const char *path, bool *made)
     if (err != ERR_OK)
         return xasprintf("cannot use %s as output directory: %s", path,
                          err_text(err));
-    if (!empty)
+    if (empty)
+        return NULL;
+    if (!output_is_unfinished(path))
         return xasprintf("output directory %s is not empty", path);
-    return NULL;
+    return xasprintf(
+        "output directory %s is not empty: its job is still running "
+        "or has crashed; after a crash, remove the directory",
+        path);
 }
 
 // Creates OUT/_temporary. If that fails, OUT may belong to another job, so only
@@ -136,19 +157,23 @@ static void record_part_count(const char *out, uint32_t count)
 {
     char text[COUNT_TEXT_MAX];
     int size = snprintf(text, sizeof text, "%" PRIu32, count);
-    setxattr(out, PARTS_ATTRIBUTE, text, (size_t)size, 0);
+    char *first = output_part(out, 0);
+    setxattr(first, PARTS_ATTRIBUTE, text, (size_t)size, 0);
+    free(first);
 }
 
 uint32_t output_part_count(const char *out)
 {
     char text[COUNT_TEXT_MAX] = "";
-    if (getxattr(out, PARTS_ATTRIBUTE, text, sizeof text - 1) < 0)
-        return 0;
-    return (uint32_t)strtoul(text, NULL, 10);
+    char *first = output_part(out, 0);
+    bool is_known = getxattr(first, PARTS_ATTRIBUTE, text, sizeof text - 1) > 0;
+    free(first);
+    return is_known ? (uint32_t)strtoul(text, NULL, 10) : 0;
 }
 
 char *output_keep(struct output *out, uint32_t reduces)
 {
+    ticker_stop(out->signal_watch);
     record_part_count(out->path, reduces);
     char *why = NULL;
     int err = remove_temporary(out);
@@ -158,9 +183,12 @@ char *output_keep(struct output *out, uint32_t reduces)
     return why;
 }
 
-void output_drop(struct output *out, uint32_t reduces)
+// No part can appear once the temporary directory is gone, since a part is a
+// draft that was renamed.
+static void remove_all(const struct output *out, uint32_t reduces)
 {
-    remove_temporary(out);
+    for (int i = 0; i < REMOVE_TRIES && remove_temporary(out) != ERR_OK; i++)
+        continue;
     for (uint32_t i = 0; i < reduces; i++) {
         char *part = output_part(out->path, i);
         folder_remove(part);
@@ -168,5 +196,29 @@ void output_drop(struct output *out, uint32_t reduces)
     }
     if (out->made)
         folder_remove_empty(out->path);
+}
+
+void output_drop(struct output *out, uint32_t reduces)
+{
+    ticker_stop(out->signal_watch);
+    remove_all(out, reduces);
     release(out);
+}
+
+static void leave_if_interrupted(void *output)
+{
+    const struct output *out = output;
+    if (process_interrupted() == 0)
+        return;
+    remove_all(out, out->reduces);
+    process_leave(EXIT_SIGNAL + process_interrupted());
+}
+
+// Without a thread for the watch, signals keep their usual effect.
+void output_drop_on_signal(struct output *out, uint32_t reduces)
+{
+    out->reduces = reduces;
+    if (ticker_start("signals", SIGNAL_MS, leave_if_interrupted, out,
+                     &out->signal_watch) == ERR_OK)
+        process_interrupted();
 }

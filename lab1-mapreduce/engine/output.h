@@ -18,6 +18,9 @@ struct output {
     char *temporary; // OUT/_temporary/JOB
     uint64_t job;    // JOB
     bool made;       // OUT was not there before
+    // See output_drop_on_signal.
+    struct ticker *signal_watch;
+    uint32_t reduces;
 };
 
 // Makes the folders. NULL and *out, which must get output_keep or output_drop;
@@ -30,12 +33,21 @@ char *output_make(const char *path, struct output *out);
 char *output_keep(struct output *out, uint32_t reduces);
 
 // The number of parts that output_keep has recorded; 0 if it is unknown. It is
-// an extended attribute of OUT, so that OUT holds only the parts. Some file
-// systems have no such attributes, and a plain copy loses them.
+// an extended attribute of the first part, so that OUT holds only the parts,
+// and the number goes away with them. Some file systems have no such
+// attributes, and a plain copy loses them.
 uint32_t output_part_count(const char *out);
+
+// Whether OUT has the temporary files of a job that runs, or that was killed.
+bool output_is_unfinished(const char *out);
 
 // The job has failed: removes all that it wrote, up to `reduces` parts.
 void output_drop(struct output *out, uint32_t reduces);
+
+// For a command that runs the application itself, and so may never get to look
+// for signals. Until output_keep or output_drop, a signal (process_interrupted)
+// removes all that the job wrote, and ends the process. *out must not move.
+void output_drop_on_signal(struct output *out, uint32_t reduces);
 
 // Paths, owned.
 char *output_part(const char *out, uint32_t reduce);

@@ -9,7 +9,6 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
-#include "common/runtime/folder.h"
 #include "lab1-mapreduce/engine/input.h"
 #include "lab1-mapreduce/engine/output.h"
 
@@ -145,19 +144,9 @@ static char *write_all(const char *out, struct parts *parts)
     return why;
 }
 
-// A job that runs, or one that was killed, has left this.
-static bool is_unfinished(const char *out)
-{
-    char *temporary = xasprintf("%s/_temporary", out);
-    bool empty;
-    int err = folder_is_empty(temporary, &empty);
-    free(temporary);
-    return err == ERR_OK;
-}
-
 char *output_merge(const char *out)
 {
-    if (is_unfinished(out))
+    if (output_is_unfinished(out))
         return xasprintf("the job that writes to %s has not ended", out);
     struct parts parts = {0};
     char *why = open_parts(out, &parts);

@@ -16,4 +16,9 @@ char *sequential_run(const struct mr_app *app, const char *arg,
                      const char *const *files, size_t count, uint32_t reduces,
                      const char *out);
 
+// The same, but a signal also leaves OUT as it was (output_drop_on_signal).
+char *sequential_run_as_command(const struct mr_app *app, const char *arg,
+                                const char *const *files, size_t count,
+                                uint32_t reduces, const char *out);
+
 #endif

@@ -457,6 +457,9 @@ START_TEST(missing_last_part_is_reported)
         return; // this file system cannot record the count
     ck_assert_int_eq(shell_run("rm a/part-00007 && mr merge a"), FAILED);
     shell_expect_complaint("cannot read a/part-00007: not found");
+    shell_expect("mr local --app wc --reduces 2 --out c f0 >&2 && rm a/* && "
+                 "cp c/* a && mr merge a",
+                 0, "one\t1\n");
 }
 END_TEST
 
@@ -571,6 +574,36 @@ START_TEST(interrupted_run_leaves_nothing)
 }
 END_TEST
 
+// The signal comes while the output is being written, part by part.
+static void interrupt_alone(const char *command)
+{
+    const char *const arguments[] = {command,     "--app", "index",
+                                     "--reduces", "1000",  "--out",
+                                     "a",         "f0",    NULL};
+    pid_t job = shell_start(arguments);
+    while (access("a/part-00000", F_OK) != 0 && !shell_has_ended(job))
+        thread_yield();
+    kill(job, SIGINT);
+    int status = shell_wait(job);
+    if (status == 0) // it was done before it looked for the signal
+        ck_assert_int_eq(shell_run("rm a/part-* && rmdir a"), 0);
+    else
+        ck_assert_int_eq(status, 128 + SIGINT);
+    expect_names("f0 ");
+}
+
+START_TEST(interrupted_local_job_leaves_nothing)
+{
+    shell_begin("mr");
+    write_words("f0", random_seed(), 20000);
+    interrupt_alone("local");
+    interrupt_alone("sequential");
+    ck_assert_int_eq(
+        shell_run("mkdir -p a/_temporary; mr local --app index --out a f0"), 2);
+    shell_expect_complaint("after a crash, remove the directory");
+}
+END_TEST
+
 START_TEST(run_gives_up_when_workers_only_die)
 {
     shell_begin("mr");
@@ -638,6 +671,8 @@ int main(int argc, char **argv)
         {"II", "a TMPDIR that is not there is named",
          missing_tmpdir_is_reported, 0},
         {"II", "--help lists commands and options", help_is_help, 0},
+        {"I", "an interrupted job without workers leaves nothing",
+         interrupted_local_job_leaves_nothing, 20},
         {"II", "an interrupted run leaves nothing",
          interrupted_run_leaves_nothing, 20},
         {"III", "a run gives up when its workers only die",
