@@ -10,6 +10,7 @@
 #include "common/runtime/disk.h"
 #include "common/runtime/err.h"
 #include "common/runtime/thread.h"
+#include "lab4-shardkv/config.h"
 #include "lab4-shardkv/playground/table.h"
 
 enum {
@@ -37,10 +38,36 @@ static void fill_group(const struct table *t, size_t group, Shard__Group *out,
             servers[out->n_servers++] = (char *)t->servers[i].name;
 }
 
-// All groups join at once.
-static void join_all(void *joining)
+// STAFF BEGIN
+// The masters may run on the disks of an earlier playground. Marks the groups
+// that are in any configuration, so that one that has left stays out. Returns
+// false if the masters do not answer.
+static bool find_joined(struct joining *j, int64_t deadline_ms,
+                        bool *has_joined)
 {
-    struct joining *j = joining;
+    bool is_last = false;
+    for (uint64_t number = 1; !is_last; number++) { // ends: at the newest
+        Shard__Config *config =
+            master_clerk_query(j->clerk, number, deadline_ms);
+        if (config == NULL)
+            return false;
+        for (size_t group = 1; group <= j->table->groups; group++)
+            has_joined[group] |= config_group(config, group) != NULL;
+        is_last = config->number < number;
+        config_free(config);
+    }
+    return true;
+}
+
+// STAFF END
+// All new groups join at once.
+static int join_new(struct joining *j, int64_t deadline_ms)
+{
+    bool has_joined[1 + TABLE_GROUPS_MAX] = {false};
+    // STAFF BEGIN
+    if (!find_joined(j, deadline_ms, has_joined))
+        return ERR_TIMEOUT;
+    // STAFF END
     Shard__Group groups[TABLE_GROUPS_MAX];
     Shard__Group *list[TABLE_GROUPS_MAX];
     char *servers[TABLE_GROUPS_MAX][TABLE_SERVERS_MAX];
@@ -49,19 +76,23 @@ static void join_all(void *joining)
     op.groups = list;
     for (size_t group = 1; group <= j->table->groups; group++) {
         fill_group(j->table, group, &groups[group - 1], servers[group - 1]);
-        list[op.n_groups++] = &groups[group - 1];
+        if (!has_joined[group])
+            list[op.n_groups++] = &groups[group - 1];
     }
-    Shard__MasterAnswer *answer =
-        master_clerk_run(j->clerk, &op, clock_now_ms() + j->timeout_ms);
-    if (answer != NULL && answer->status == SHARD__MASTER_STATUS__OK)
-        j->err = ERR_OK;
-    // STAFF BEGIN
-    // They run on the disks of an earlier playground.
-    if (answer != NULL && answer->status == SHARD__MASTER_STATUS__GROUP_EXISTS)
-        j->err = ERR_OK;
-    // STAFF END
-    if (answer != NULL)
-        shard__master_answer__free_unpacked(answer, NULL);
+    if (op.n_groups == 0)
+        return ERR_OK;
+    Shard__MasterAnswer *answer = master_clerk_run(j->clerk, &op, deadline_ms);
+    if (answer == NULL)
+        return ERR_TIMEOUT;
+    bool is_ok = answer->status == SHARD__MASTER_STATUS__OK;
+    shard__master_answer__free_unpacked(answer, NULL);
+    return is_ok ? ERR_OK : ERR_TIMEOUT;
+}
+
+static void join_all(void *joining)
+{
+    struct joining *j = joining;
+    j->err = join_new(j, clock_now_ms() + j->timeout_ms);
     atomic_store(&j->runs, false);
 }
 

@@ -231,6 +231,21 @@ START_TEST(the_playground_survives_a_lost_disk)
 }
 END_TEST
 
+// Group 2 is new in the second run, and has left before the third.
+START_TEST(the_playground_can_grow)
+{
+    expect("o=\"--cluster c --tick $PERCENT\"\n"
+           "play() { lab4 cluster $o --groups $1 --log raft --disk d >shown &\n"
+           "  pids=$!\n"
+           "  until [ -s shown ]; do kill -0 $! || exit; sleep 0.05; done; }\n"
+           "end() { kill $pids; wait; rm shown; }\n"
+           "play 1; end\n"
+           "play 2; lab4 admin $o leave 2 >&2; echo $?; end\n"
+           "play 2; lab4 admin $o leave 2 >&2 || echo gone\n",
+           "0\ngone\n");
+}
+END_TEST
+
 // A playground that starts anyway ends when it prints its first line.
 START_TEST(the_playground_needs_all_its_groups)
 {
@@ -291,6 +306,8 @@ int main(int argc, char **argv)
         {"4b", "a wrong disk is refused", a_wrong_disk_is_refused, LIMIT_S},
         {"4b", "lab4 cluster survives a lost disk",
          the_playground_survives_a_lost_disk, LIMIT_S},
+        {"4b", "lab4 cluster joins the groups that are new",
+         the_playground_can_grow, 30},
         {"4b", "lab4 cluster needs all groups of its disks",
          the_playground_needs_all_its_groups, LIMIT_S},
         {"4b", "a disk keeps its group alive", a_disk_keeps_its_group_alive,
