@@ -167,6 +167,11 @@ static bool take_object(struct registers *r, struct json *j)
         if (!json_take(j, '}'))
             return input_wrong(r->in, j->at, "\",\" or \"}\" is missing");
     }
+    if (event.process.data == NULL)
+        return input_wrong(
+            r->in, event.at,
+            "no process, which the format elle needs; the native "
+            "format has one object per line, and no array");
     return registers_take(r, &event);
 }
 

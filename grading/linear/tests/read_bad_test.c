@@ -155,7 +155,8 @@ static const struct bad bad_elle[] = {
     {"{\"process\":0,\"type\":\"invoke\",\"f\":1}", "f:1: invalid \"f\": 1"},
     {"{\"process\":1.5}", "f:1: invalid \"process\": 1.5"},
     {"{\"type\":\"no\"}", "f:1: invalid \"type\": no"},
-    {"{}", "f:1: no process"},
+    {"{}", "f:1: no process, which the format elle needs; the native format "
+           "has one object per line, and no array"},
     {"{\"process\":0,\"type\":\"invoke\",\"f\":\"read\",\"value\":\"\\u\"}",
      "f:1: \\u without four hexadecimal digits"},
     {"{\"process\":0,\"type\":\"invoke\",\"f\":\"cas\",\"value\":[1,2,3]}",
