@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import IO, NamedTuple
 from xml.etree import ElementTree
 
-from grading.support import findings, record, suites, terminal
+from grading.support import findings, suites, terminal
 
 NO_RESULT = 2  # the exit status of a runner that could not test
 LABS = "the labs and common/"
@@ -67,7 +67,7 @@ def started(
 def count_rows(path: str) -> Count:
     """A test has a row for each repetition, and passes if all of them do."""
     passes = collections.defaultdict(list)
-    for row in record.rows(path):
+    for row in suites.results(path):
         test = row["program"], row["suite"], row["name"]
         passes[test].append(row["finding"] == findings.PASSED)
     passed = sum(map(all, passes.values()))

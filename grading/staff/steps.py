@@ -20,7 +20,7 @@ from typing import Any
 
 from grading.staff.bugs import rules, tables
 from grading.staff.samples import solutions
-from grading.support import processors, record, suites, workbench
+from grading.support import processors, suites, workbench
 from handout import api, assignments, labs, outline, regions, tree
 
 PLACE = "build/steps"
@@ -196,7 +196,7 @@ class Student:
         if seed > 1:
             goals.append(WITHOUT_PROCESSES)
         succeeded = suites.make(goals, self.log, processors.count(), self.top)
-        return succeeded, list(record.rows(rows))
+        return succeeded, list(suites.results(rows))
 
 
 def faults_of_selection(

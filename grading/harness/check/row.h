@@ -11,6 +11,11 @@
 // `where` is "file:line", `folder` what was kept of a failure; both and the
 // message are "" if there is nothing to say. After a finding of the race check
 // (seeds/races.h), which fails no run, `noted` follows `finding`.
+//
+// If an extra run of `make test` (runner/checks.h) shows a memory error, a race
+// or a failed seed, the test keeps its verdict. The row of its first repetition
+// then ends in `checks`, a list with the `finding`, `seed` and `message` of
+// each.
 #ifndef COMMON_CHECK_ROW_H
 #define COMMON_CHECK_ROW_H
 

@@ -330,8 +330,6 @@ struct test *checks_take(struct run *run, const struct job *job)
     if (job->purpose == PURPOSE_SEED && proves_bug(finding) &&
         (entry == NULL || entry->failed == 0))
         entry = part_findings_add(run, job, finding, job->output);
-    if (entry != NULL && entry->failed > 0)
-        judge_write_finding(run, job, entry->finding);
     return entry;
 }
 

@@ -223,17 +223,6 @@ static void write_row(struct run *run, const struct job *job, const char *row,
     }
 }
 
-void judge_write_finding(struct run *run, const struct job *job,
-                         enum finding finding)
-{
-    write_made_row(
-        run, job,
-        (struct row_end){.finding = finding,
-                         .verdict = VERDICT_FAIL,
-                         .wrong_answer = finding == FINDING_WRONG_ANSWER,
-                         .message = finding_text(finding)});
-}
-
 enum finding judge_peek(const struct job *job, enum finding *noted)
 {
     struct result r;

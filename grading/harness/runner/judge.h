@@ -29,10 +29,6 @@ enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message);
 // Reads a run's finding, and what the race check has noted, without any effect.
 enum finding judge_peek(const struct job *job, enum finding *noted);
 
-// Writes a row for what a check (checks.h) has found in this job.
-void judge_write_finding(struct run *run, const struct job *job,
-                         enum finding finding);
-
 // Has it reported a failure already?
 bool judge_sees_failure(const struct job *job);
 

@@ -32,6 +32,7 @@
 #include "grading/harness/check/kept_age.h"
 #include "grading/harness/check/scratch.h"
 #include "grading/harness/check/setting.h"
+#include "grading/harness/runner/check_rows.h"
 #include "grading/harness/runner/debug.h"
 #include "grading/harness/runner/estimate.h"
 #include "grading/harness/runner/gdb.h"
@@ -93,7 +94,10 @@ static const char help[] =
     "options:\n"
     "  -j N             run N tests at a time (default: 1); with N-M, up to M\n"
     "                   while processors are idle\n"
-    "  -o FILE          write a line of JSON for each test and repetition\n"
+    "  -o FILE          write a line of JSON for each test and repetition; in "
+    "a\n"
+    "                   regular file, its field \"checks\" has memory errors,\n"
+    "                   races and failed seeds\n"
     "  -e FILE          keep the tests' times here, to estimate the next "
     "run's\n"
     "  -l FILE          keep the failed tests' names here, to run them first\n"
@@ -522,9 +526,11 @@ static void charge_ungraded(struct run *run)
 }
 
 // After the tests have run. Returns the exit status.
-static int end_tests(struct run *run)
+static int end_tests(struct run *run, const char *out)
 {
     charge_ungraded(run);
+    if (run->rows != NULL)
+        check_rows_add(run, out);
     if (run->times != NULL)
         estimate_keep(run, run->times);
     if (run->last_failures != NULL)
@@ -611,11 +617,11 @@ static int test_during_build(struct run *run, const struct request *r)
     show_scale(run);
     test_jobs_run(run);
     if (process_interrupted() != 0)
-        return end_tests(run);
+        return end_tests(run, r->out);
     if (!accept_build(run, r))
         return 2;
     explain_part(run);
-    return end_tests(run);
+    return end_tests(run, r->out);
 }
 
 // The other modes need all their tests from the start. So does T, with which
@@ -666,7 +672,7 @@ static int run_built(struct run *run, const struct request *r)
         return deal_seeds(run, r->out);
     show_scale(run);
     test_jobs_run(run);
-    return end_tests(run);
+    return end_tests(run, r->out);
 }
 
 static int run_all(struct run *run, const struct request *r)

@@ -23,9 +23,11 @@
 // The runner's output is then in the file "output". assert_said(text, part)
 // expects `text` to contain `part`.
 #include <check.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "common/runtime/clock.h"
+#include "common/runtime/json.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/runner/tests/call.h"
@@ -39,6 +41,24 @@
 static const char *read_file(const char *name)
 {
     return fake_lab_await(name, "\n");
+}
+
+// Expects nine rows of passed tests. Only that of the simulated test `name` has
+// the field `checks`, which begins with `check`.
+static void expect_finding_in_row(const char *name, const char *check)
+{
+    const char *rows = read_file("rows");
+    ck_assert_int_eq(count_of(rows, "\n"), 9);
+    ck_assert_int_eq(count_of(rows, "\"verdict\": \"pass\""), 9);
+    ck_assert_int_eq(count_of(rows, "\"checks\""), 1);
+    const char *row = strstr(rows, "\"checks\"");
+    while (row > rows && row[-1] != '\n')
+        row--;
+    ck_assert(slice_equal(json_field(row, "suite"), slice_text("nodes sim")));
+    ck_assert(slice_equal(json_field(row, "name"), slice_text(name)));
+    struct slice checks = json_field(row, "checks");
+    ck_assert_uint_gt(checks.size, strlen(check));
+    ck_assert_mem_eq(checks.data, check, strlen(check));
 }
 
 // Runs the command on a terminal, and expects this exit status. On a terminal,
@@ -72,7 +92,7 @@ START_TEST(a_memory_error_fails_once_and_costs_the_cheapest_test)
     assert_last_line(read_file("output"), "9 passed, 1 failed\n");
     assert_said(read_file("output"), "memory check: script");
     assert_said(read_file("output"), "points  a      10 of 11\n");
-    ck_assert_int_eq(count_of(read_file("rows"), "\"memory_error\""), 1);
+    expect_finding_in_row("script", "{\"finding\": \"memory_error\", ");
 }
 END_TEST
 
@@ -161,6 +181,7 @@ START_TEST(generated_faults_get_a_few_published_seeds)
     fake_lab_expect(
         "CROWD_IS_GENERATED=1 RACES=crowd RACE_SEED=7 " RUN_WITH_CHECKS, 1);
     assert_said(read_file("output"), "SEED=7 SIM=1");
+    expect_finding_in_row("crowd", "{\"finding\": \"data_race\", \"seed\": 7,");
 }
 END_TEST
 
