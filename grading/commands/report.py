@@ -167,8 +167,8 @@ def publish(ledger: Ledger, whole: Book, reveal: str | None = None) -> Book:
     """Writes all reports. If a line of the instructor's is wrong, it raises
     Bad and writes nothing. The caller holds the lock for writing."""
     out = whole.require_valid().directory
+    keep(ledger, whole)  # first, since the journal inherits from an old shown.json
     shown_grades.save(out, shown_grades.last_shown(whole))
-    keep(ledger, whole)
     grading_dir.save_options(out, reveal=reveal)
     whole.reveal = reveal or whole.reveal
     for result, score in whole.scored:

@@ -80,6 +80,8 @@ def failure_lines(book: Book, result: Result) -> list[str]:
     """Returns what a report says about the first failures: each one's message, and the
     command that repeats it."""
     result = book.masked_result(result)
+    if not result.built and not result.build_log:
+        return []  # nothing was handed in, or it could not be read
     if not result.built:
         return [compiler_errors.summarize_build_log(result.build_log)]
     failures = [

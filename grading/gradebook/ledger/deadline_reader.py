@@ -190,6 +190,7 @@ class DeadlineReader:
             shown_bonuses=book.history.bonuses,
             # An old version did not record which work each decision was made for.
             lacks_bases=book.history.lacks_bases,
+            inherited=book.history.inherited,
             now=datetime.datetime.now(datetime.timezone.utc),
         )
 

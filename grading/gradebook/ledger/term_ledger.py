@@ -389,6 +389,7 @@ class Ledger:
         rules, late_entries = late_file.read(f"{directory}/late.csv", deadline)
         received = ReceivedAttempts(self.journals[journal_dir], lab, all_results)
         people = self._people_of(journal_dir, lab, received)
+        decision_history.inherit_grades(received.journal, directory)
         history = decision_history.replay(received.journal)
         decision_history.add_facts_of_version_8(history, directory)
         book = Book(lab, people, rules, deadline, directory, received, history=history)

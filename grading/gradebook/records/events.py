@@ -140,6 +140,18 @@ class GradesShown(Event):
 
 
 @dataclasses.dataclass
+class GradesInherited(Event):
+    """Version 9.0 or an earlier one has written the GradesShown before this event. The
+    fields have the rest of what it had shown. See scoring/inherited.py."""
+
+    # By the label of an attempt that counted: the overrides of each member of its team,
+    # as a text such as "part I 6, -10%, +2".
+    overrides: dict[str, list[str]]
+    withheld: list[str]  # the labels for which a member's grade was in doubt
+    gradings: list[str]  # each Result.graded of the attempts that counted
+
+
+@dataclasses.dataclass
 class DoubtsConfirmed(Event):
     """The instructor has run `grade confirm`, to release withheld grades."""
 
@@ -172,6 +184,7 @@ CLASS_BY_KIND: dict[str, type[Event]] = {
     "listed": RosterReceived,
     "graded": AttemptsGraded,
     "shown": GradesShown,
+    "inherited": GradesInherited,
     "confirmed": DoubtsConfirmed,
     "returned": ReportsExported,
     "withdrawn": DownloadWithdrawn,

@@ -16,7 +16,7 @@ upload's time is unknown, `attempt.not_after` may give the latest that it can be
 import datetime
 from os.path import basename
 
-from grading.gradebook.scoring import attempt_order, doubts, rules
+from grading.gradebook.scoring import attempt_order, doubts, inherited, rules
 from grading.gradebook.scoring.grades import (
     Attempt,
     DeadlineInputs,
@@ -228,10 +228,18 @@ class LatenessChecker:
             for rated in rivals:
                 pairs += self._contradictions(rated.attempt, rated.due)
                 pairs += self._contradictions(rated.upload, rated.due)
-        if not pairs:
-            return None
-        entries = " and ".join(basename(entry.location) for entry in pairs[0])
-        return Doubt(doubts.CONTRADICTION.format(entries=entries))
+        for pair in pairs:
+            if not self._are_inherited(pair, grade):
+                entries = " and ".join(basename(entry.location) for entry in pair)
+                return Doubt(doubts.CONTRADICTION.format(entries=entries))
+        return None
+
+    def _are_inherited(self, entries: tuple[Decision, Decision], grade: Grade) -> bool:
+        """Returns whether an old version has already let the last entry count."""
+        return all(
+            inherited.has_same_lateness(entry, grade, self.deadline)
+            for entry in entries
+        )
 
     def _contradictions(
         self, attempt: Attempt, due: datetime.datetime | None

@@ -89,10 +89,11 @@ class WorkChecker:
             return not upload.is_before(grade.attempts[-1].upload)
         if self.rules.attempt == "best" or grade.counted.why_barred:
             return True
+        counted = grade.counted.upload
         if grade.counted.days_late != 0 and self.rules.penalizes_lateness:
-            if upload.files == grade.counted.upload.files_hash:
+            if upload.files == counted.files_hash and not counted.is_inherited:
                 return True  # the attempt may only repeat this upload (rule 1)
-        return not upload.is_before(grade.counted.upload)
+        return not upload.is_before(counted)
 
     def _is_too_late(
         self, upload: UngradedUpload, due: datetime.datetime | None

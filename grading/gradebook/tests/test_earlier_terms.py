@@ -1,6 +1,7 @@
-"""Opens terms that versions 6.0 to 9.0 wrote, with the commands of stored_term.py.
+"""Opens terms that versions 6.0 to 10.0 wrote, with the commands of stored_term.py.
 The Moodle term was graded from data/moodle/4.5: `drafts` as 1-a, and `berlin` as 1-b.
 """
+import json
 import shutil
 from pathlib import Path
 
@@ -37,6 +38,33 @@ def opened(term, name, commit="e7bd3682"):
     return before
 
 
+def edit(term, deadline, old, new):
+    """Changes overrides.csv, and returns the points of the next report."""
+    path = term.top / f"grades/lab1-{deadline}/overrides.csv"
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+    term.run("report", f"1-{deadline}")
+    return shown(term, deadline)
+
+
+def test_a_term_of_version_10_keeps_its_points_answers_and_doubts(term):
+    """Bob's rows have two meanings, and so had Dee's. Eva has uploaded twice."""
+    before, _ = copied(term, "overrides", "a214b6f6")
+    assert list(before.values()) == ["44", "?", "43", "0", "43", "excused"]
+    stored = shown_grades.load(f"{term.top}/grades/lab1-a").grades
+    imported = term.rows("grades/lab1-a/export/canvas.csv")
+    assert "points changed" not in term.run("export", "1-a", "canvas")
+    assert shown_grades.load(f"{term.top}/grades/lab1-a").grades == stored
+    assert term.rows("grades/lab1-a/export/canvas.csv") == imported
+
+
+def test_a_change_of_an_override_from_version_10_is_announced(term):
+    copied(term, "overrides", "a214b6f6")
+    edit(term, "a", "Cy Cole,set,28", "Cy Cole,set,20")
+    log = (term.top / "grades/lab1-a/changes.log").read_text()
+    assert 'removed override: set "two" to 28)' in log
+
+
 def test_a_term_of_version_9_keeps_its_points(term):
     before, _ = copied(term, "overrides", "78b2f9fc")
     assert list(before.values()) == ["44", "22", "37", "22", "33.5", "excused"]
@@ -45,10 +73,34 @@ def test_a_term_of_version_9_keeps_its_points(term):
     assert shown_grades.load(f"{term.top}/grades/lab1-a").grades == stored
 
 
-def test_a_lifted_zero_and_a_repeated_upload_of_version_9_are_corrected(term):
+def test_a_lifted_zero_and_a_repeated_upload_of_version_9_keep_their_points(term):
     _, before = opened(term, "overrides", "78b2f9fc")
     assert (before["Dee Dunn"], before["Eva Egg"]) == ("2", "26")
-    assert shown(term, "b") == before | {"Dee Dunn": "?", "Eva Egg": "32"}
+    term.run("report", "1-b")
+    assert shown(term, "b") == before
+
+
+def test_rows_of_version_9_are_in_doubt_only_while_they_are_changed(term):
+    _, before = copied(term, "overrides", "78b2f9fc")
+    zero, bonus = "Dee Dunn,,0,copied work,ta,", "*,,+2,the lab was too long,ta,"
+    edit(term, "b", zero, "*,,+2,swapped,ta,")
+    assert edit(term, "b", bonus, zero)["Dee Dunn"] == "?"
+    edit(term, "b", zero, bonus)
+    assert edit(term, "b", "*,,+2,swapped,ta,", zero) == before
+    another = edit(term, "b", "Cy Cole,,+3", "Dee Dunn,,+3")
+    assert another["Dee Dunn"] == "?"
+
+
+def test_a_refused_confirmation_loses_nothing_of_version_9(term):
+    _, before = copied(term, "overrides", "78b2f9fc")
+    path = term.top / "grades/lab1-b/shown.json"
+    stored = json.loads(path.read_text())
+    stored["offered"] = dict.fromkeys(stored["grades"], ["another doubt"])
+    path.write_text(json.dumps(stored))
+    overrides = term.top / "grades/lab1-b/overrides.csv"
+    overrides.write_text(overrides.read_text().replace("+3", "3"))
+    assert "has changed" in term.run("confirm", "1-b", "Cy Cole", refused=True)
+    assert edit(term, "b", "Cy Cole,,3", "Cy Cole,,+3") == before
 
 
 def test_points_for_a_test_from_version_9_are_in_doubt_after_a_correction(term):
@@ -71,20 +123,16 @@ def test_a_term_of_version_8_keeps_its_points(term):
         "Gus Gray": "12",
     }
     term.run("report", "1-a")
-    # Bob's bonus and his penalty in percent give other points in the other order.
-    assert shown(term, "a") == before | {"Bob Birch": "?"}
+    # Bob's bonus and his penalty in percent would give other points in the other order.
+    assert shown(term, "a") == before
 
 
-def test_a_penalty_that_version_8_applied_twice_is_in_doubt(term):
+def test_a_penalty_that_version_8_applied_twice_is_in_doubt_once_it_changes(term):
     _, before = opened(term, "teams", "807a397e")
     assert (before["Ann Ames"], before["Cy Cole"]) == ("32.4", "31")
-    assert shown(term, "b") == before | {"Ann Ames": "?", "Bob Birch": "?"}
-    term.run("confirm", "1-b", "Ann Ames")
-    assert "may mean 32.4 or 33.4 points" in term.run("explain", "Ann Ames")
-    with open(term.top / "grades/lab1-b/overrides.csv", "a") as file:
-        file.write("Ann Ames,,32.4,as before,,\n")
-    term.run("report", "1-b")
     assert shown(term, "b") == before
+    assert edit(term, "b", "-10%", "-20%")["Ann Ames"] == "?"
+    assert "each change the whole team" in term.run("explain", "Ann Ames")
 
 
 def test_a_bonus_that_only_version_8_has_seen_keeps_its_sign(term):

@@ -399,3 +399,10 @@ def test_moodles_comment_explains_the_failures_of_a_team_without_an_upload(
     assert comment.endswith("kept: x: 3 of 7, 50% lost")
     report_zip.write_report_zip("moodle", place, book)
     assert "the failures are in the comments for: ann" in capsys.readouterr().err
+
+
+def test_moodles_comment_names_no_build_if_there_was_none(place):
+    book = a_book(place, [a_result("ann", "ann")])
+    result, _ = book.scored[0]
+    result.outcomes, result.build_log = {}, ""
+    assert feedback.failure_lines(book, result) == []

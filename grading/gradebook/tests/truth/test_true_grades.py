@@ -5,6 +5,7 @@ shows how often each doubt and each remedy occurred.
 """
 
 import collections
+import contextlib
 import os
 import tempfile
 import types
@@ -100,23 +101,30 @@ def failure_report(seed: int, term: Term, error: Exception) -> str:
     )
 
 
-def play(seed: int) -> collections.Counter[str]:
-    """Returns how often each doubt, remedy and mishap occurred."""
+@contextlib.contextmanager
+def quick_term():
+    """Yields an empty term that writes no pages."""
     with tempfile.TemporaryDirectory(prefix="grade-", dir=MEMORY) as place:
         with StoredTerm(place) as stored:
             stored.skip_pages()
             # A stored term has no record of its handout, which default weights need.
             editions = types.SimpleNamespace(latest=lambda *_: stored.edition)
             stored.enter_context(mock.patch.object(weights, "editions", editions))
-            term = Term(seed, stored)
-            try:
-                term.play()
-            except Failure as failure:
-                report = failure_report(seed, term, failure)
-            except Exception as error:
-                raise AssertionError(failure_report(seed, term, error)) from error
-            else:
-                return term.instructor.counts
+            yield stored
+
+
+def play(seed: int) -> collections.Counter[str]:
+    """Returns how often each doubt, remedy and mishap occurred."""
+    with quick_term() as stored:
+        term = Term(seed, stored)
+        try:
+            term.play()
+        except Failure as failure:
+            report = failure_report(seed, term, failure)
+        except Exception as error:
+            raise AssertionError(failure_report(seed, term, error)) from error
+        else:
+            return term.instructor.counts
     pytest.fail(report, pytrace=False)
 
 
