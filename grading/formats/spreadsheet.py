@@ -8,6 +8,7 @@ import codecs
 import csv
 import io
 import os
+import re
 import typing
 
 from grading.formats import translations
@@ -17,6 +18,7 @@ SAVE_AS = 'save it as "CSV UTF-8 (comma delimited)"'
 WORKBOOKS = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")  # .xlsx and .ods; .xls
 DELIMITERS = ",;\t"
 HEADER_LINES_MAX = 20  # people put a title above a table
+FENCE = re.compile(r"(`{3,}|~{3,}) *\w*")  # encloses a table that was copied from Markdown
 
 
 class Row(typing.NamedTuple):
@@ -75,7 +77,7 @@ def decode_windows(path: str, data: bytes) -> str:
 def split(
     path: str, text: str, delimiter: str
 ) -> typing.Iterator[tuple[int, list[str]]]:
-    """Yields (line number, cells) for each row that is not blank."""
+    """Yields (line number, cells) for each row that is neither blank nor a fence."""
     reader = csv.reader(
         io.StringIO(text, newline=""),
         delimiter=delimiter,
@@ -89,7 +91,7 @@ def split(
             if len(cells) == 1:
                 cells = next(csv.reader(cells, delimiter=delimiter))
             cells = [cell.strip() for cell in cells]
-            if any(cells):
+            if any(cells) and not FENCE.fullmatch("".join(cells)):
                 yield begins, cells
             begins = reader.line_num + 1
     except csv.Error as error:

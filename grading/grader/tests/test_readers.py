@@ -87,6 +87,13 @@ def test_a_class_list_is_read_as_saved(rows, delimiter, encoding):
     assert [cells for _, cells in table.rows] == rows
 
 
+@pytest.mark.parametrize("first, last", [("```csv", "```"), ("~~~~", "~~~~,")])
+def test_a_markdown_fence_is_not_a_student(first, last):
+    text = f"{first}\nName,ID\nAnn Ames,1\n{last}\n"
+    table = spreadsheet.table_in("", text.encode(), people.KNOWN)
+    assert [person.name for person in people.people_of(table)] == ["Ann Ames"]
+
+
 @given(st.binary() | st.text('a,;"\r\n').map(str.encode))
 def test_any_bytes_are_a_table_or_refused(data):
     with contextlib.suppress(Fatal):
