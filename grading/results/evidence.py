@@ -8,7 +8,15 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from grading.results.account import Account, Entry
-from grading.results.results import INSTALLED, LATER, UPGRADED, Omission, Result, Test
+from grading.results.results import (
+    INSTALLED,
+    LATER,
+    OUTDATED,
+    UPGRADED,
+    Omission,
+    Result,
+    Test,
+)
 from grading.support import findings
 from grading.support.findings import Price, Step
 
@@ -58,6 +66,8 @@ def why_foreign(result: Result) -> str:
     its handout's; "" if they are not."""
     if result.substitute == INSTALLED:
         return NEEDS_RELEASE
+    if result.substitute == OUTDATED:
+        return MISFIT.format(result.release_why)
     lacks_later_file = not set(result.missing).isdisjoint(LATER)
     if result.substitute == UPGRADED and (lacks_later_file or not result.built):
         return NEEDS_UPDATE

@@ -29,6 +29,7 @@ HERE = "this checkout"  # as a release
 # Why a release other than its handout's grades a submission: lab_releases.Choice.
 INSTALLED = "installed"
 UPGRADED = "upgraded"
+OUTDATED = "outdated"
 # Students' files that came after version 2, and that earlier solutions need.
 LATER = ("lab4-shardkv/transactions/commit.c",)
 # Isolation levels, weakest first, with their descriptions in index.html.

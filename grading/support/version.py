@@ -29,6 +29,14 @@ def is_same(one: str, other: str) -> bool:
     return one.removesuffix(".0") == other.removesuffix(".0")
 
 
+def order_of(text: str) -> tuple[int, ...]:
+    """Returns a key that orders versions such as "6.0 (commit 1a2b3c4d)". It is () for
+    all that are older than FIRST_DECLARED, which a MANIFEST does not tell apart."""
+    number = NUMBER.match(text)
+    key = tuple(map(int, number[0].split("."))) if number else ()
+    return key if key and key[0] >= float(FIRST_DECLARED) else ()
+
+
 def releases() -> dict[str, str]:
     """Maps commit -> name from grading/staff/releases, oldest first."""
     names = {}

@@ -37,7 +37,7 @@ from grading.commands.term import (
 from grading.commands.term.editions import Edition
 from grading.commands.term.layout import check_files
 from grading.commands.term.new_term import run_new
-from grading.commands.term.upgrade import describe_upgrade
+from grading.commands.term.upgrade import describe_upgrade, hidden_changes
 from grading.commands.usage import COMMAND
 from grading.formats import datetimes
 from grading.gradebook.records import grading_dir
@@ -84,7 +84,8 @@ def checked_draft(term: Term, name: str, upgrade: bool = False) -> Edition:
     edition.told = publish.announcement(term, edition)  # the dates and rules, as text
     handed_out = [earlier.release for earlier in editions.history(term, name)]
     if edition.release not in handed_out:
-        drafts.try_on_reference(term, edition)
+        with drafts.naming_own_files(term, edition):
+            drafts.try_on_reference(term, edition)
     return edition
 
 
@@ -197,6 +198,8 @@ def hand_out(term: Term, edition: Edition) -> None:
     if not is_recorded:
         edition_number += 1
     packed = publish.build_handout(term, edition, edition_number)
+    if recorded and recorded[-1].course != edition.course:
+        terminal.say(*hidden_changes(term, recorded[-1], edition))
     editions.save(term, edition)
     path = str(publish.handout_path(term, edition))
     write_whole(path, packed)

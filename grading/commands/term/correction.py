@@ -28,7 +28,7 @@ from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging.checker import CHECKS
 from grading.results import evidence, results
-from grading.results.results import UPGRADED, Result
+from grading.results.results import OUTDATED, UPGRADED, Result
 from grading.support import shares, workbench
 
 # The attributes that a Result has copied from its Submission.
@@ -73,7 +73,8 @@ class StoredSubmission(Submission):
         self.files = results.complete(result).files
         self.lab = lab
         self.missing = sorted(lab.owned.keys() - self.files) if self.files else []
-        if result.release in replaced and result.built:
+        was_too_new = result.substitute == OUTDATED  # for the release that is replaced
+        if result.release in replaced and (result.built or was_too_new):
             self.substitute = UPGRADED
         self.others = set()  # the other labs whose files it has; not stored
         self._earlier = None

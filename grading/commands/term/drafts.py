@@ -11,9 +11,11 @@ The instructor's tests are in TERM/tests/, which students get, or in TERM/hidden
 `edition.course` is the checksum of the course's sources. `built` is an edition after
 its build, and `built.reference` is its directory with the reference solution.
 """
+import contextlib
 import os
 import subprocess
 import tempfile
+from collections.abc import Iterator
 
 from grading.commands.term import course_sources, edition_labs, editions, scheme
 from grading.commands.term.edition_labs import TermLab
@@ -25,12 +27,43 @@ from grading.support import disk_space, record, suites, version, workbench
 from grading.support.errors import Fatal
 
 
+class UnusableTest(Fatal):
+    """A test builds, but is wrongly declared, or fails on the reference solution."""
+
+
 def own_programs(term: Term, edition: Edition, *test_dirs: str) -> set[str]:
     """Returns the instructor's test programs in `test_dirs`: "tests", "hidden" or
     both."""
     original = edition_labs.original_lab(term, edition)
     paths = edition_labs.placed_tests(original, edition, *test_dirs)
     return {suites.program_of(path) for path in paths if path.endswith("_test.c")}
+
+
+@contextlib.contextmanager
+def naming_own_files(term: Term, edition: Edition) -> Iterator[None]:
+    """Names the instructor's files in an error about the edition's tests. A copy of one
+    of the course's files fits only the version that it was taken from, and the error
+    that it causes is often in another file."""
+    original = edition_labs.original_lab(term, edition)
+    copies = edition_labs.copies_in(original, edition)
+    version_name = edition_labs.version_of(term, edition)
+    remedies = "".join(
+        f"\n{term.directory}/{path} replaces a file of version {version_name}. If it "
+        f"was copied from another version, delete it, or redo your changes in a new "
+        f"copy of {original.path(replaced)}"
+        for path, replaced in copies.items()
+    )
+    try:
+        yield
+    except trees.BuildFailed as error:
+        if not edition.files:
+            raise
+        raise Fatal(
+            f"lab {edition.name} does not build with the term's "
+            f"{', '.join(edition.files)} {error.errors.rstrip()}{remedies}"
+        ) from None
+    except UnusableTest as error:
+        raise Fatal(f"{error}{remedies}") from None
 
 
 def fill_in_tests(term: Term, edition: Edition) -> None:
@@ -41,17 +74,21 @@ def fill_in_tests(term: Term, edition: Edition) -> None:
     known_parts = {*edition.parts, *parts_of_other_variants}
     hidden = own_programs(term, edition, "hidden")
     titles = set()
-    for test in runs.list_all(built.reference, built.tests):
+    try:
+        tests = runs.list_all(built.reference, built.tests)
+    except ValueError as error:  # the program has printed the reason
+        raise UnusableTest(str(error)) from None
+    for test in tests:
         location = f'{os.path.basename(test.program)}.c: "{test.title}"'
         if test.points and test.part not in known_parts:
-            raise Fatal(
+            raise UnusableTest(
                 f'{location}: there is no part "{test.part}"'
                 + nearest_hint(test.part, edition.parts)
             )
         if test.part not in edition.parts:
             continue
         if test.title in titles:
-            raise Fatal(f"{location}: another test has this suite and name")
+            raise UnusableTest(f"{location}: another test has this suite and name")
         titles.add(test.title)
         test.hidden |= test.program in hidden
         edition.tests.append(vars(test))
@@ -75,7 +112,8 @@ def draft(term: Term, assignment: Assignment, upgrade: bool = False) -> Edition:
     if base and base.files == edition.files:
         edition.parts, edition.tests = base.parts, base.tests
     else:
-        fill_in_tests(term, edition)
+        with naming_own_files(term, edition):
+            fill_in_tests(term, edition)
     edition.points = scheme.points_by_title(
         term, assignment, edition.tests, edition.parts
     )
@@ -166,7 +204,7 @@ def try_on_reference(term: Term, edition: Edition) -> None:
     for title, program in program_by_title.items():
         failure = failure_of(title, rows)
         if failure is not None:
-            raise Fatal(
+            raise UnusableTest(
                 f"{os.path.basename(program)}.c: the reference "
                 f'solution fails "{title}": {failure}'
             )

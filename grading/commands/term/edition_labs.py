@@ -23,7 +23,15 @@ from grading.commands.term.editions import (
 )
 from grading.formats.file_tree import File
 from grading.gradebook.settings.term_settings import Term
-from grading.grader.intake.lab_releases import Choice, Lab, Releases, predates, word_in
+from grading.grader.intake.lab_releases import (
+    Choice,
+    Lab,
+    Releases,
+    outdated_by,
+    predates,
+    version_in,
+    word_in,
+)
 from grading.grader.judging import scheduler, trees
 from grading.results.results import UPGRADED
 from grading.support import record, suites, version, workbench
@@ -77,8 +85,8 @@ class PinnedReleases(Releases):
         self.replaced = replaced
 
     def choose(self, manifest: str | None, files: Mapping[str, File]) -> Choice:
-        """Returns the edition's lab, and whether the submission was written for a
-        release that an upgrade has replaced.
+        """Returns the edition's lab, and whether the submission was written for an
+        earlier or a later version of the course.
 
         manifest: the text of the submission's MANIFEST, or None if it has no such file.
         Its lines, such as "lab 3" and "log raft", name the handout's lab and form.
@@ -92,11 +100,21 @@ class PinnedReleases(Releases):
             if form != lab.form:
                 raise Rejected(f"it solves an assignment other than {lab.name}")
         if manifest:
-            is_earlier = word_in(manifest, "release") in self.replaced
+            if choice := outdated_by(manifest, lab):
+                return choice
+            is_earlier = self._is_earlier(manifest)
         else:
             # An early submission lacks a file that only later handouts have.
             is_earlier = bool(self.replaced) and predates(lab, files)
         return Choice(lab, substitute=UPGRADED if is_earlier else "")
+
+    def _is_earlier(self, manifest: str) -> bool:
+        """Returns whether a handout is from before an upgrade of the lab, or from
+        another term with an earlier version."""
+        if word_in(manifest, "release") in self.replaced:
+            return True
+        named = version.order_of(version_in(manifest))
+        return named < version.order_of(self.here.course_version)
 
 
 def version_of(term: Term, edition: Edition) -> str:
@@ -126,6 +144,17 @@ def test_files(lab: Lab) -> dict[str, str]:
     fault_searches = lab.worlds  # the tests that explore faults in the simulator
     paths = helpers + fault_searches + lab.tests
     return {os.path.basename(path): path for path in paths}
+
+
+def copies_in(lab: Lab, edition: Edition) -> dict[str, str]:
+    """Maps the instructor's files that replace one of the course's to the paths of the
+    replaced files."""
+    course_files = test_files(lab)
+    return {
+        path: course_files[os.path.basename(path)]
+        for path in edition.files
+        if os.path.basename(path) in course_files
+    }
 
 
 def placed_tests(lab: Lab, edition: Edition, *test_dirs: str) -> dict[str, bytes]:

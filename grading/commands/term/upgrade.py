@@ -172,6 +172,20 @@ def test_code(lab: Lab) -> Files:
     return {name: lab.read(path) for name, path in edition_labs.test_files(lab).items()}
 
 
+def hidden_changes(term: Term, old: Edition, new: Edition) -> list[str]:
+    """Returns a line for each of the instructor's copies that replaces a file which the
+    upgrade changes. The term does not get that file's new tests and corrections."""
+    lab = edition_labs.original_lab(term, new)
+    before = test_code(edition_labs.original_lab(term, old))
+    lines = []
+    for path, replaced in edition_labs.copies_in(lab, new).items():
+        old_text, new_text = before.get(os.path.basename(path), b""), lab.read(replaced)
+        if new_text not in (old_text, new.files[path].encode()):
+            edits = describe_edits(replaced, old_text, new_text)
+            lines.append(f"{path} hides changes of {lab.path(replaced)}: {edits}")
+    return lines
+
+
 def handout_changes(term: Term, old: Edition, new: Edition) -> list[ChangeList]:
     """Returns how the two editions' test code, texts and other files differ."""
     edition_number = len(editions.history(term, new.name))
@@ -214,6 +228,7 @@ def describe_upgrade(term: Term, old: Edition, new: Edition) -> Iterator[str]:
     changes = [
         *test_changes(old, new),
         ChangeList("totals and caps", list(total_changes(term, old, new))),
+        ChangeList("copies that hide newer tests", hidden_changes(term, old, new)),
         *handout_changes(term, old, new),
     ]
     for heading, lines in changes:

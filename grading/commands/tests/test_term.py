@@ -188,7 +188,8 @@ def unusable_tests(lab):
     and a hidden helper that defines one of Ann's symbols."""
     grade("term", "tests", "1", "count.c")
     edit("tests/1/count.c", "c >= 0x80", "c == 0x7f")
-    assert "the reference solution fails" in grade("term", "correct", "1", status=2)
+    refusal = grade("term", "correct", "1", status=2)
+    assert "the reference solution fails" in refusal and "count.c replaces" in refusal
     Path("hidden/1/words.c").write_text("int words = 0, more_words;\n")
     edit("tests/1/count.c", "c == 0x7f", "c >= 0x80 + more_words")
     edit(

@@ -1,4 +1,5 @@
-"""Tests what `term correct --upgrade --dry-run` says of two releases."""
+"""Tests what `term correct --upgrade --dry-run` says of two releases, and how a term
+grades a handout of another version."""
 import dataclasses
 import subprocess
 import sys
@@ -6,10 +7,16 @@ from pathlib import Path
 
 import pytest
 
-from grading.commands.term import upgrade
+from grading.commands.term import edition_labs, upgrade
+from grading.commands.term.correction import StoredSubmission
+from grading.commands.term.edition_labs import PinnedReleases
 from grading.commands.term.editions import Edition
+from grading.gradebook.scoring import points
 from grading.grader.intake import lab_releases
-from grading.results import renamed_tests
+from grading.grader.intake.lab_releases import Lab
+from grading.grader.tests.builders import a_result
+from grading.results import evidence, renamed_tests
+from grading.results.results import OUTDATED, UPGRADED, Outcome
 from grading.support import version, workbench
 
 
@@ -47,6 +54,67 @@ def test_a_changed_text_is_named_with_its_sections():
         "b.md: removed",
         "c.md: new",
     ]
+
+
+def result_in_term(version_line, course_version, word):
+    """Returns a result for a handout with this line in its MANIFEST."""
+    lab = Lab("1")
+    lab.course_version = course_version
+    manifest = f"lab 1\nrelease 1a2b3c4d\n{version_line}\n"
+    choice = PinnedReleases(lab).choose(manifest, {})
+    result = a_result(
+        "ann", "Ann", substitute=choice.substitute, release_why=choice.why
+    )
+    result.outcomes = dict.fromkeys(result.outcomes, Outcome(word))
+    return result
+
+
+def why_withheld(result):
+    return points.why_withheld(result, points.score(result))
+
+
+@pytest.mark.parametrize("word", ["not run", "fail"])
+def test_a_later_handout_loses_no_points_without_a_doubt(word):
+    result = result_in_term("version 10.0 (commit a214b6f6)", "9.0", word)
+    assert "its handout has version 10.0, but the tests have 9.0" in why_withheld(
+        result
+    )
+
+
+@pytest.mark.parametrize(
+    "line, course_version, word, doubt",
+    [
+        ("version 10.0", "9.0", "pass", ""),
+        ("version 9.0 (commit 1a2b3c4d)", "9.0 (commit 78b2f9fc)", "not run", ""),
+        ("", "older than 6.0", "not run", ""),
+        ("", "5 (commit 2b7ffd80)", "not run", ""),
+        ("version 9.0", "10.0", "fail", ""),
+        ("version 9.0", "10.0", "not run", evidence.NEEDS_UPDATE),
+        ("", "10.0", "not run", evidence.NEEDS_UPDATE),
+    ],
+)
+def test_another_terms_handout_is_in_doubt_only_if_its_version_may_cost_points(
+    line, course_version, word, doubt
+):
+    assert why_withheld(result_in_term(line, course_version, word)) == doubt
+
+
+def test_an_upgrade_ends_the_doubt_about_a_later_handout(lab):
+    result = result_in_term("version 10.0", "9.0", "not run")
+    for replaced, substitute in ([], OUTDATED), ([result.release], UPGRADED):
+        assert StoredSubmission(result, lab, replaced).substitute == substitute
+
+
+def test_a_copy_is_named_if_the_upgrade_changes_the_file_that_it_replaces(monkeypatch):
+    labs = {"old": Lab("1"), "new": Lab("1")}
+    read = labs["old"].read
+    labs["old"].read = lambda path: b"" if "/job" in path else read(path)
+    monkeypatch.setattr(edition_labs, "original_lab", lambda _, one: labs[one.course])
+    names = "job_test.c", "apps_test.c", "own_test.c"
+    files = {f"tests/1/{name}": "edited" for name in names}
+    old, new = Edition("1", "old", files), Edition("1", "new", files)
+    [line] = upgrade.hidden_changes(None, old, new)
+    assert line.startswith("tests/1/job_test.c hides changes of ")
 
 
 @pytest.mark.slow

@@ -104,6 +104,11 @@ def test_an_installed_grader_withholds_earlier_work_that_loses_points(
     assert why_blank(chosen.substitute, "fail") == ""
 
 
+def test_a_later_handout_without_a_commit_is_recognized_by_its_version(place):
+    manifest = "lab 1\nrelease unknown\nversion 100.0\n"
+    assert Releases("1", place).choose(manifest, {}).substitute == results.OUTDATED
+
+
 @pytest.mark.slow
 @pytest.mark.long
 def test_a_release_is_named_by_its_version(place):
