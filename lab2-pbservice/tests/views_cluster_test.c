@@ -59,6 +59,22 @@ static bool comes(struct cluster *c, const struct pings *pings, uint64_t number,
         }                                                                      \
     }
 
+// Pings for LONG ticks. Each reply must name this primary.
+static void expect_primary_to_stay(struct cluster *c, const char *primary,
+                                   struct pings from)
+{
+    struct cluster_wait wait = CLUSTER_WAIT(c, "", LONG, "the primary changes");
+    do {
+        struct seen got = ping(c, from.name, from.number);
+        ck_assert_msg(strcmp(got.primary, primary) == 0,
+                      "the reply to the Ping of %s is view %u (primary '%s', "
+                      "backup '%s'); expected %s to stay primary, since no "
+                      "other server is known to have the data",
+                      from.name, (unsigned)got.number, got.primary, got.backup,
+                      primary);
+    } while (cluster_wait_not(&wait, false));
+}
+
 static void begin(struct cluster *c)
 {
     start_views(c);
@@ -242,8 +258,7 @@ static void an_empty_server_never_becomes_primary(struct cluster *c)
                   "after k1 pings 0: expected primary k2; got '%s'",
                   now.primary);
     ping(c, "k2", 0); // before it acknowledges view 3
-    never(c, strcmp(ping(c, "k3", now.number).primary, "k2") != 0, LONG,
-          "k3, which has no data, becomes primary");
+    expect_primary_to_stay(c, "k2", (struct pings){"k3", now.number});
 }
 
 // k1 continued alone and is dead as well; k2 and k3 have no data.
@@ -256,10 +271,8 @@ static void a_server_without_data_never_becomes_primary(struct cluster *c)
     never(c, get_view(c, "watch").number != 3, 2 * DEAD,
           "view 3 is replaced, although no server has its data"); // k1 pings no
                                                                   // more
-    never(c, strcmp(ping(c, "k3", 0).primary, "k1") != 0, LONG,
-          "k3, which has no data, becomes primary");
-    never(c, strcmp(ping(c, "k2", 2).primary, "k1") != 0, LONG,
-          "k2, which has missed view 3, becomes primary");
+    expect_primary_to_stay(c, "k1", (struct pings){"k3", 0});
+    expect_primary_to_stay(c, "k1", (struct pings){"k2", 2});
     expect(c, 3, "k1", "");
 }
 

@@ -48,6 +48,9 @@ static const struct rule_text CHANGES_AT_ONCE = {
 static const struct rule_text PRIMARY_HAS_DATA = {
     "1.4", "The next primary is a member of this view that is neither dead nor "
            "empty. Without such a member, the view stays."};
+static const struct rule_text EMPTY_IN_ONE_VIEW = {
+    "1.4", "A member is empty if it has pinged 0 in the current view. The ping "
+           "that caused the view to be created does not count."};
 
 // --- What the calls so far have shown ----------------------------------------
 
@@ -65,6 +68,7 @@ static struct {
     bool is_acknowledged;
     struct known list[VIEWS_SERVERS_MAX]; // in the core's order
     size_t count;
+    bool needs_step_2; // a tick has passed, or a member has restarted
 } seen;
 
 static bool same(const struct node_name *a, const struct node_name *b)
@@ -279,6 +283,24 @@ static void check_view(const struct view *now)
     }
 }
 
+// A flag that is left over would cost its server the role in a later call.
+static void check_empty_flags(void)
+{
+    // Until view 1 is acknowledged, the core may set the flag and ignore it.
+    if (!seen.needs_step_2 || (seen.view.number == 1 && !seen.is_acknowledged))
+        return;
+    for (size_t i = 0; i < seen.count; i++) {
+        const struct known *k = &seen.list[i];
+        struct views_server got;
+        if (k->is_empty || !is_in(&seen.view, &k->name))
+            continue;
+        rule_expect(&EMPTY_IN_ONE_VIEW,
+                    !views_server(views, i, &got) || !got.empty,
+                    "`empty` of %s is true, but it has lost no data in %s",
+                    k->name.text, shown_view(&seen.view));
+    }
+}
+
 static void check_call(bool is_tick)
 {
     struct view now = views_current(views);
@@ -302,6 +324,7 @@ static void check_call(bool is_tick)
                 "views_acknowledged is %s for %s; expected %s",
                 unit_bool(is_acknowledged), shown_view(&now),
                 unit_bool(seen.is_acknowledged));
+    check_empty_flags();
 }
 
 // --- The calls ---------------------------------------------------------------
@@ -318,7 +341,7 @@ static void note_ping(const struct node_name *name, uint64_t number)
     k->missed = 0;
     bool has_data_to_lose = seen.view.number > 1 || seen.is_acknowledged;
     if (number == 0 && is_in(&seen.view, name) && has_data_to_lose)
-        k->is_empty = true;
+        seen.needs_step_2 = k->is_empty = true;
     if (number == seen.view.number && same(name, &seen.view.primary))
         seen.is_acknowledged |= !k->is_empty;
 }
@@ -336,6 +359,7 @@ void judged_views_tick(void)
 {
     unit_call("views_tick()");
     views_tick(views);
+    seen.needs_step_2 = true;
     for (size_t i = 0; i < seen.count; i++)
         seen.list[i].missed += is_alive(&seen.list[i]);
     check_call(true);
@@ -352,7 +376,7 @@ struct views *judged_views_new(void)
     judged_views_free();
     unit_scenario("at a new view service");
     seen.view = (struct view){.number = 0};
-    seen.is_acknowledged = false;
+    seen.is_acknowledged = seen.needs_step_2 = false;
     seen.count = 0;
     views = views_new();
     return views;

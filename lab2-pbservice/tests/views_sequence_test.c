@@ -132,7 +132,7 @@ static const struct sequence_move moves[] = {
     {ping_with_invalid_name, .step = 1, .weight = 1},
     {crowd, .step = 1, .weight = 1},
     {tick, .step = 2, .weight = 12},
-    {NULL},
+    {.make = NULL},
 };
 
 // --- The registry ------------------------------------------------------------
