@@ -1,95 +1,41 @@
 // The core of a server: its role in each view, and what it accepts. The test
-// plays the view service, the primary and the backup.
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
+// plays the view service, the primary and the backup, and replica_rules.c
+// judges each call.
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
-#include "lab2-pbservice/replica.h"
 #include "lab2-pbservice/tests/points.h"
+#include "lab2-pbservice/tests/replica_rules.h"
 
-static struct replica s2; // the server that is tested
-
-static struct view view(uint64_t number, const char *primary,
-                        const char *backup)
-{
-    return (struct view){number, node_name_of(primary), node_name_of(backup)};
-}
-
-static const char *shown_state(int state)
-{
-    return UNIT_ENUM(state, IDLE, BACKUP_EMPTY, BACKUP, PRIMARY_SYNCING,
-                     PRIMARY);
-}
+static const struct replica *s2; // the server that is tested
 
 #define expect_state(wanted)                                                   \
-    expect_enum(shown_state, s2.state, wanted, "s2.state")
+    expect_enum(shown_replica_state, s2->state, wanted, "s2->state")
 #define expect_other_state(wrong)                                              \
-    ck_assert_msg(s2.state != (wrong),                                         \
-                  "s2.state is %s; expected another state",                    \
-                  shown_state(wrong))
-
-static void note_changes(const struct replica *before)
-{
-    if (s2.state != before->state)
-        unit_effect("state %s", shown_state((int)s2.state));
-    if (s2.ping != before->ping)
-        unit_effect("ping %d", (int)s2.ping);
-    if (s2.applied != before->applied)
-        unit_effect("applied %d", (int)s2.applied);
-    if (s2.alone != before->alone)
-        unit_effect("alone %s", unit_bool(s2.alone));
-}
+    ck_assert_msg(s2->state != (wrong),                                        \
+                  "s2->state is %s; expected another state",                   \
+                  shown_replica_state(wrong))
 
 static bool adopt(uint64_t number, const char *primary, const char *backup,
                   bool acknowledged)
 {
-    const struct replica before = s2;
-    struct view v = view(number, primary, backup);
-    unit_call("replica_adopt_view({%d, \"%s\", \"%s\"}, %sacknowledged)",
-              (int)number, primary, backup, acknowledged ? "" : "not ");
-    bool has_changed = unit_truth(replica_adopt_view(&s2, &v, acknowledged));
-    note_changes(&before);
-    return has_changed;
+    struct view view = {number, node_name_of(primary), node_name_of(backup)};
+    return judged_replica_adopt_view(&view, acknowledged);
 }
 
-// Calls one of the functions that take a number and return nothing.
-#define REPORT(function, number) report(function, #function, number)
-static void report(void (*function)(struct replica *, uint64_t),
-                   const char *name, uint64_t number)
-{
-    const struct replica before = s2;
-    unit_call("%s(%d)", name, (int)number);
-    function(&s2, number);
-    note_changes(&before);
-}
-
-static enum replica_verdict noted(enum replica_verdict verdict)
-{
-    unit_result("%s", UNIT_ENUM(verdict, REPLICA_APPLY, REPLICA_APPLIED,
-                                REPLICA_WAIT, REPLICA_STALE));
-    return verdict;
-}
-
-static enum replica_verdict check_forward(uint64_t in_view, const char *sender,
+static enum replica_verdict check_forward(uint64_t view, const char *sender,
                                           uint64_t number)
 {
-    unit_call("replica_check_forward(view %d, from %s, number %d)",
-              (int)in_view, sender, (int)number);
-    return noted(replica_check_forward(&s2, in_view, sender, number));
+    return judged_replica_check_forward(view, sender, number);
 }
 
-static enum replica_verdict check_transfer(uint64_t in_view, const char *sender)
+static enum replica_verdict check_transfer(uint64_t view, const char *sender)
 {
-    unit_call("replica_check_transfer(view %d, from %s)", (int)in_view, sender);
-    return noted(replica_check_transfer(&s2, in_view, sender));
+    return judged_replica_check_transfer(view, sender);
 }
 
 static void begin(void)
 {
-    unit_scenario("at the server s2");
-    replica_init(&s2, "s2");
+    s2 = judged_replica_init(7);
 }
 
 // s2 is backup of view 2, and up to date.
@@ -98,7 +44,7 @@ static void begin_as_backup(void)
     begin();
     expect_true(adopt(2, "s1", "s2", true));
     expect_result(check_transfer(2, "s1"), REPLICA_APPLY);
-    REPORT(replica_installed, 7);
+    judged_replica_installed(7);
     expect_state(BACKUP);
 }
 
@@ -108,7 +54,7 @@ static void begin_as_primary(void)
     begin();
     expect_true(adopt(1, "s2", "", false));
     expect_true(adopt(1, "s2", "", true));
-    ck_assert(replica_serves(&s2));
+    ck_assert(replica_serves(s2));
 }
 
 // --- Taking views up -------------------------------------------------------
@@ -117,16 +63,16 @@ static void the_first_primary_serves(void *arg)
 {
     begin();
     expect_state(IDLE);
-    ck_assert_uint_eq(s2.ping, 0);
+    ck_assert_uint_eq(s2->ping, 0);
     expect_true(adopt(1, "s2", "", false));
-    ck_assert_uint_eq(s2.ping, 1);
+    ck_assert_uint_eq(s2->ping, 1);
     adopt(1, "s2", "", false); // the reply to an earlier ping
-    ck_assert(!replica_serves(&s2));
+    ck_assert(!replica_serves(s2));
     expect_true(adopt(1, "s2", "", true));
-    ck_assert(replica_serves(&s2));
-    ck_assert(s2.alone);
+    ck_assert(replica_serves(s2));
+    ck_assert(s2->alone);
     expect_false(adopt(1, "s2", "", true)); // nothing has changed
-    ck_assert(replica_serves(&s2));
+    ck_assert(replica_serves(s2));
 }
 
 static void a_restarted_primary_does_not_serve(void *arg)
@@ -134,15 +80,15 @@ static void a_restarted_primary_does_not_serve(void *arg)
     begin();
     adopt(1, "s2", "", true); // it acknowledged the view before a restart
     expect_other_state(PRIMARY);
-    ck_assert(!replica_serves(&s2));
-    ck_assert_uint_eq(s2.ping, 0);
+    ck_assert(!replica_serves(s2));
+    ck_assert_uint_eq(s2->ping, 0);
     begin();
     adopt(5, "s2", "s3", false);
     expect_other_state(PRIMARY);
     expect_other_state(PRIMARY_SYNCING);
-    ck_assert_uint_eq(s2.ping, 0);
+    ck_assert_uint_eq(s2->ping, 0);
     adopt(5, "s2", "s3", true);
-    ck_assert(!replica_serves(&s2));
+    ck_assert(!replica_serves(s2));
 }
 
 static void a_backup_with_the_data_becomes_primary(void *arg)
@@ -150,11 +96,11 @@ static void a_backup_with_the_data_becomes_primary(void *arg)
     begin_as_backup();
     expect_true(adopt(3, "s2", "", false));
     expect_state(PRIMARY);
-    ck_assert_uint_eq(s2.ping, 3);
-    ck_assert_uint_eq(s2.applied, 7);
-    ck_assert(!replica_serves(&s2));
+    ck_assert_uint_eq(s2->ping, 3);
+    ck_assert_uint_eq(s2->applied, 7);
+    ck_assert(!replica_serves(s2));
     adopt(3, "s2", "", true);
-    ck_assert(replica_serves(&s2));
+    ck_assert(replica_serves(s2));
 }
 
 static void a_backup_without_the_data_never_serves(void *arg)
@@ -165,7 +111,7 @@ static void a_backup_without_the_data_never_serves(void *arg)
     adopt(3, "s2", "", false);
     expect_other_state(PRIMARY);
     adopt(3, "s2", "", true);
-    ck_assert(!replica_serves(&s2));
+    ck_assert(!replica_serves(s2));
 }
 
 static void a_server_that_missed_a_view_never_becomes_primary(void *arg)
@@ -176,7 +122,7 @@ static void a_server_that_missed_a_view_never_becomes_primary(void *arg)
     begin_as_primary();
     adopt(3, "s2", "s3", false); // it does not know view 2
     expect_other_state(PRIMARY_SYNCING);
-    ck_assert_uint_eq(s2.ping, 0);
+    ck_assert_uint_eq(s2->ping, 0);
 }
 
 static void a_view_is_acknowledged_when_its_backup_is_up_to_date(void *arg)
@@ -184,37 +130,37 @@ static void a_view_is_acknowledged_when_its_backup_is_up_to_date(void *arg)
     begin_as_primary();
     expect_true(adopt(2, "s2", "s3", false));
     expect_state(PRIMARY_SYNCING);
-    ck_assert_uint_eq(s2.ping, 1);
-    ck_assert(!replica_serves(&s2));
-    REPORT(replica_backup_synced, 1); // results of an earlier view
-    REPORT(replica_backup_silent, 1);
+    ck_assert_uint_eq(s2->ping, 1);
+    ck_assert(!replica_serves(s2));
+    judged_replica_backup_synced(1); // results of an earlier view
+    judged_replica_backup_silent(1);
     expect_state(PRIMARY_SYNCING);
-    ck_assert_uint_eq(s2.ping, 1);
-    REPORT(replica_backup_synced, 2);
-    ck_assert_uint_eq(s2.ping, 2);
-    ck_assert(!replica_serves(&s2));
+    ck_assert_uint_eq(s2->ping, 1);
+    judged_replica_backup_synced(2);
+    ck_assert_uint_eq(s2->ping, 2);
+    ck_assert(!replica_serves(s2));
     adopt(2, "s2", "s3", true);
-    ck_assert(replica_serves(&s2));
-    ck_assert(!s2.alone);
+    ck_assert(replica_serves(s2));
+    ck_assert(!s2->alone);
 
     begin(); // a new backup does not wait for the data to ping
     adopt(2, "s1", "s2", false);
     expect_state(BACKUP_EMPTY);
-    ck_assert_uint_eq(s2.ping, 2);
+    ck_assert_uint_eq(s2->ping, 2);
 }
 
 static void an_unreachable_backup_can_be_replaced(void *arg)
 {
     begin_as_primary();
     adopt(2, "s2", "s3", false);
-    REPORT(replica_backup_silent, 2);
-    REPORT(replica_backup_silent, 1); // the result of an earlier view
-    ck_assert_uint_eq(s2.ping, 2);    // so the view service may change the view
+    judged_replica_backup_silent(2);
+    judged_replica_backup_silent(1); // the result of an earlier view
+    ck_assert_uint_eq(s2->ping, 2);  // so the view service may change the view
     adopt(2, "s2", "s3", true);
-    ck_assert(!replica_serves(&s2)); // s3 does not have the data
+    ck_assert(!replica_serves(s2)); // s3 does not have the data
     adopt(3, "s2", "", false);
     adopt(3, "s2", "", true);
-    ck_assert(replica_serves(&s2));
+    ck_assert(replica_serves(s2));
 }
 
 static void expect_old_views_ignored(void)
@@ -233,11 +179,11 @@ static void a_demoted_server_counts_as_empty(void *arg)
     begin_as_backup();
     expect_true(adopt(3, "s1", "s3", true));
     expect_state(IDLE);
-    ck_assert_uint_eq(s2.ping, 3); // it would count as restarted with 0
+    ck_assert_uint_eq(s2->ping, 3); // it would count as restarted with 0
     adopt(4, "s1", "s2", true);
     expect_state(BACKUP_EMPTY);
     expect_result(check_forward(4, "s1", 7), REPLICA_WAIT);
-    REPORT(replica_installed, 6); // s1 never learned that s2 had batch 7
+    judged_replica_installed(6); // s1 never learned that s2 had batch 7
     expect_result(check_forward(4, "s1", 7), REPLICA_APPLY);
 
     begin_as_backup();
@@ -251,18 +197,16 @@ static void a_demoted_server_counts_as_empty(void *arg)
 static void expect_role(enum replica_state state, uint64_t ping)
 {
     expect_state(state);
-    ck_assert_uint_eq(s2.ping, ping);
+    ck_assert_uint_eq(s2->ping, ping);
 }
 
 // As begin_as_backup.
 static void begin_with_the_data(void)
 {
-    begin();
+    s2 = judged_replica_init(4);
     expect_true(adopt(2, "s1", "s2", true));
     expect_role(BACKUP_EMPTY, 2);
-    unit_call("the state transfer arrives: state is BACKUP, applied is 7");
-    s2.state = BACKUP;
-    s2.applied = 7;
+    judged_replica_installed(7);
 }
 
 static void expect_roles_of_a_backup(void)
@@ -273,8 +217,8 @@ static void expect_roles_of_a_backup(void)
     expect_role(BACKUP, 2);
     expect_true(adopt(3, "s2", "", false));
     expect_role(PRIMARY, 3);
-    ck_assert_uint_eq(s2.applied, 7);
-    ck_assert(!replica_serves(&s2));
+    ck_assert_uint_eq(s2->applied, 7);
+    ck_assert(!replica_serves(s2));
 
     begin_with_the_data();
     expect_true(adopt(3, "s2", "s3", false));
@@ -295,18 +239,20 @@ static void expect_roles_of_a_backup(void)
 
 static void expect_roles_of_a_primary(void)
 {
-    begin_as_primary();
+    s2 = judged_replica_init(4);
+    adopt(1, "s2", "", false);
+    adopt(1, "s2", "", true);
     expect_true(adopt(2, "s2", "s3", false));
     expect_role(PRIMARY_SYNCING, 1);
-    ck_assert(!s2.alone);
-    unit_call("the backup refuses view 2: superseded is true");
-    s2.superseded = true;
+    ck_assert(!s2->alone);
+    judged_replica_backup_silent(2);
+    judged_replica_superseded(2);
     expect_true(adopt(3, "s2", "", false));
     expect_role(PRIMARY, 3);
-    ck_assert(s2.alone);
-    ck_assert(!replica_serves(&s2));
+    ck_assert(s2->alone);
+    ck_assert(!replica_serves(s2));
     expect_true(adopt(3, "s2", "", true));
-    ck_assert(replica_serves(&s2));
+    ck_assert(replica_serves(s2));
     expect_true(adopt(5, "s3", "s2", false));
     expect_role(BACKUP_EMPTY, 5);
 }
@@ -332,21 +278,20 @@ static void only_the_backup_confirms_a_probe(void *arg)
     expect_result(check_forward(1, "s1", 0), REPLICA_STALE);
     expect_result(check_forward(2, "s3", 0), REPLICA_STALE);
     expect_result(check_forward(3, "s3", 0), REPLICA_WAIT);
-    REPORT(replica_installed, 7); // the reply to this transfer is lost
+    judged_replica_installed(7); // the reply to this transfer is lost
     expect_result(check_forward(2, "s1", 0), REPLICA_APPLIED);
     adopt(3, "s1", "s3", false);
     expect_result(check_forward(3, "s1", 0), REPLICA_STALE);
     adopt(4, "s1", "s2", false);
-    REPORT(replica_installed, 6); // s1 never learned that s2 had batch 7
-    ck_assert_uint_eq(s2.applied, 6);
+    judged_replica_installed(6); // s1 never learned that s2 had batch 7
+    ck_assert_uint_eq(s2->applied, 6);
 }
 
 static void a_backup_applies_batches_in_order(void *arg)
 {
     begin_as_backup();
     expect_result(check_forward(2, "s1", 8), REPLICA_APPLY);
-    unit_call("the server applies batch 8, and raises `applied`");
-    s2.applied++;
+    judged_replica_count_batch();
     expect_result(check_forward(2, "s1", 8), REPLICA_APPLIED);
     expect_result(check_forward(2, "s1", 3), REPLICA_APPLIED);
     expect_result(check_forward(2, "s1", 10), REPLICA_WAIT);
@@ -371,7 +316,7 @@ static void forwards_wait_for_the_state_transfer(void *arg)
     expect_result(check_forward(2, "s1", 1), REPLICA_WAIT);
     adopt(2, "s1", "s2", true);
     expect_result(check_forward(2, "s1", 1), REPLICA_WAIT);
-    REPORT(replica_installed, 0);
+    judged_replica_installed(0);
     expect_result(check_forward(2, "s1", 1), REPLICA_APPLY);
 }
 
@@ -391,21 +336,22 @@ static void a_superseded_primary_serves_no_client(void *arg)
 {
     begin_as_primary();
     adopt(2, "s2", "s3", false);
-    REPORT(replica_backup_synced, 2);
+    judged_replica_backup_synced(2);
     adopt(2, "s2", "s3", true);
-    REPORT(replica_superseded, 1); // a late reply about an earlier view
-    ck_assert(replica_serves(&s2));
-    REPORT(replica_superseded, 2);
-    REPORT(replica_superseded, 1);
-    ck_assert(!replica_serves(&s2));
+    judged_replica_superseded(1); // a late reply about an earlier view
+    ck_assert(replica_serves(s2));
+    judged_replica_superseded(2);
+    judged_replica_superseded(1);
+    ck_assert(!replica_serves(s2));
     adopt(2, "s2", "s3", true);
-    ck_assert(!replica_serves(&s2));
+    ck_assert(!replica_serves(s2));
     adopt(3, "s2", "", false); // it is primary of the newer view as well
     adopt(3, "s2", "", true);
-    ck_assert(replica_serves(&s2));
+    ck_assert(replica_serves(s2));
     adopt(4, "s2", "s3", false);
-    REPORT(replica_superseded, 4); // during the state transfer
-    ck_assert(!replica_is_primary(&s2));
+    judged_replica_backup_silent(4);
+    judged_replica_superseded(4); // during the state transfer
+    ck_assert(!replica_is_primary(s2));
 }
 
 // --- The registry ----------------------------------------------------------
