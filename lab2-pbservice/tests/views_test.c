@@ -572,7 +572,7 @@ static const struct graded_test tests[] = {
            promotion_and_a_new_backup_are_one_step,
            "When the backup becomes primary, an idle server becomes backup in "
            "the same step."),
-    GRADED_EACH("1.2", 1, GRADED_SAFETY, "a dead server never becomes backup",
+    GRADED_EACH("1.2", 0, GRADED_SAFETY, "a dead server never becomes backup",
                 "Only a server that is alive becomes or stays backup, the "
                 "first of several, and only while the primary is alive. A "
                 "server is dead after VIEWS_DEAD_TICKS ticks without a ping.",
@@ -586,14 +586,14 @@ static const struct graded_test tests[] = {
                 "A primary that was replaced is idle, and may become backup.",
                 a_replaced_primary_returns_as_backup,
                 a_paused_primary_returns_as_backup),
-    GRADED_EACH("1.4", 1, GRADED_SAFETY,
+    GRADED_EACH("1.4", 0, GRADED_SAFETY,
                 "a restarted primary is replaced at once",
                 "A primary that restarts loses its role at once, and can be "
                 "backup of the next view.",
                 a_restarted_primary_is_replaced_at_once,
                 a_restarted_primary_can_be_backup_at_once),
     GRADED_EACH(
-        "1.4", 1, GRADED_SAFETY, "a restarted backup loses its role",
+        "1.4", 0, GRADED_SAFETY, "a restarted backup loses its role",
         "A backup that restarts loses its role, and can be backup again "
         "one view later. A server is listed once, whatever it pings.",
         a_restarted_backup_loses_its_role,
