@@ -250,7 +250,7 @@ static const struct cluster_test tests[] = {
     TEST("1.5", 1, GRADED_PROGRESS, "the leader loses its socket",
          the_leader_loses_its_socket,
          "A leader that no server can call steps down, and the others serve."),
-    TEST("2.3", 3, GRADED_PROGRESS, "a server that was cut off catches up",
+    TEST("2.3", 4, GRADED_PROGRESS, "a server that was cut off catches up",
          a_server_that_was_cut_off_catches_up,
          "A follower gets the entries that it has missed."),
     TEST("2.4", 4, GRADED_SAFETY, "leaders crash under load",
@@ -258,7 +258,7 @@ static const struct cluster_test tests[] = {
          "The next leader has all committed entries: the history is "
          "linearizable.",
          .load = true),
-    TEST("2.2", 3, GRADED_SAFETY, "messages are lost and late",
+    TEST("2.2", 4, GRADED_SAFETY, "messages are lost and late",
          messages_are_lost_and_late,
          "The history is linearizable although messages are lost and late.",
          .load = true),

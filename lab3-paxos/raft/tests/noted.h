@@ -1,7 +1,7 @@
 // noted.h - calls of the Raft core that a failure lists (scenario.h).
 //
 // noted_X calls X, and notes its arguments, its result, and which variables of
-// the server it has changed.
+// the server it has changed. Then it judges the result (rules.h).
 #ifndef LAB3_RAFT_TESTS_NOTED_H
 #define LAB3_RAFT_TESTS_NOTED_H
 

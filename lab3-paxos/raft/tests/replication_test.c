@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lab3-paxos/raft/read.h"
+#include "lab3-paxos/raft/tests/rules.h"
 #include "lab3-paxos/raft/tests/servers.h"
 
 static struct raft *raft(unsigned i)
@@ -151,12 +152,7 @@ static void each_changed_entry_is_written(void *arg)
 static void expect_commit_after_match(unsigned i, uint64_t index,
                                       uint64_t wanted)
 {
-    struct progress *p = &raft(0)->progress[i];
-    p->match_index = p->counted_index = index;
-    unit_call("server 0: replication_advance_commit(), with match_index %d for "
-              "server %u and saved_index %d",
-              (int)index, i, (int)raft(0)->durable.saved_index);
-    replication_advance_commit(raft(0));
+    judged_advance_commit(raft(0), i, index);
     expect_state(0, commit_index, wanted);
 }
 
@@ -303,6 +299,18 @@ static void come_back(unsigned i)
     become_follower(raft(i), now_ms);
 }
 
+// This entry is so large that no other fits into a request with it.
+static void load_large_entry(unsigned i)
+{
+    static unsigned char command[APPEND_BYTES + 1];
+    command[0] = 'b';
+    struct raft_log *log = &raft(i)->log;
+    unit_call("server %u also has a large entry of term 2", i);
+    raft_log_append(log, entry_new(2, slice_of(command, sizeof command)));
+    durable_log_changed(raft(i), raft_log_last_index(log));
+    server_save(i);
+}
+
 // Figure 8, with its servers S1 to S5 as 0 to 4. The first index is that of a
 // no-op here; "2b" is the entry that the figure is about. A server that is down
 // keeps its state, as if on a disk.
@@ -311,7 +319,9 @@ static void begin_figure_8(void)
     servers_begin(5, 1);
     for (unsigned i = 0; i < 5; i++) {
         raft(i)->current_term = 2;
-        load(i, i < 2 ? "1 2" : "1"); // (a): S1 and S2 have entry 2
+        load(i, "1");
+        if (i < 2) // (a): S1 and S2 have entry 2
+            load_large_entry(i);
     }
     servers[0].is_up = false;
     expect_elected(4, "23"); // (b): S5 is elected for term 3
@@ -319,7 +329,7 @@ static void begin_figure_8(void)
     servers[4].is_up = false;
     come_back(0);
     expect_elected(0, "12"); // (c): S1 is elected again,
-    while (strcmp(log_text(2), "1a") == 0 && send_some(0, 2, 1))
+    while (strcmp(log_text(2), "1a") == 0 && send_one(0, 2))
         continue; // and replicates entry 2
     expect_log(2, "1a 2b");
 }
@@ -447,14 +457,7 @@ static void a_follower_commits_only_matching_entries(void *arg)
     servers_end();
 }
 
-static size_t bytes_of(const Raft__AppendRequest *request)
-{
-    size_t bytes = 0;
-    for (size_t i = 0; i < request->n_entries; i++)
-        bytes += request->entries[i]->command.len;
-    return bytes;
-}
-
+// The rules check the size of each request.
 static void a_request_has_a_limited_size(void *arg)
 {
     static const unsigned char zeros[APPEND_BYTES + 1];
@@ -469,15 +472,10 @@ static void a_request_has_a_limited_size(void *arg)
     uint64_t last =
         noted_replication_propose(raft(0), slice_of(zeros, APPEND_BYTES + 1));
     server_save(0);
-    for (int i = 0; i < 10 && raft(0)->progress[1].match_index < last; i++) {
+    for (uint64_t i = 0; i < last && raft(0)->progress[1].match_index < last;
+         i++) {
         struct raft_request request;
         expect_true(noted_raft_next(raft(0), 1, now_ms, &request));
-        expect_le(request.append.n_entries, APPEND_ENTRIES,
-                  "n_entries from replication_next");
-        if (request.append.n_entries != 1)
-            expect_le(bytes_of(&request.append), APPEND_BYTES,
-                      "the size of the %zu commands from replication_next",
-                      request.append.n_entries);
         deliver(0, 1, &request);
     }
     expect_state(0, progress[1].match_index, last);
@@ -721,7 +719,7 @@ static const struct graded_test tests[] = {
         "R2", "2.3", 1, "figure 7: all logs become the leader's",
         figure_7_all_logs_become_the_leaders,
         "Every follower's log matches the leader's after a few messages."),
-    CORE_TEST("R2", "2.4", 2,
+    CORE_TEST("R2", "2.4", 1,
               "figure 8: an old entry is not committed by counting",
               figure_8_an_old_entry_is_not_committed_by_counting,
               "An entry of an earlier term is not committed merely because a "
@@ -764,6 +762,7 @@ static const struct graded_test tests[] = {
 
 int main(int argc, char **argv)
 {
+    rules_check_steps(5);
     return graded_main(argc, argv, "raft replication", tests,
                        sizeof tests / sizeof tests[0]);
 }

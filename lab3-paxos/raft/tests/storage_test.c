@@ -12,6 +12,7 @@
 #include "lab3-paxos/raft/raft.h"
 #include "lab3-paxos/raft/snapshot.h"
 #include "lab3-paxos/raft/storage.h"
+#include "lab3-paxos/raft/tests/rules.h"
 #include "lab3-paxos/raft/tests/servers.h"
 
 static struct raft raft;
@@ -304,6 +305,7 @@ static const struct graded_test tests[] = {
 
 int main(int argc, char **argv)
 {
+    rules_check_steps(8);
     return graded_main(argc, argv, "raft storage", tests,
                        sizeof tests / sizeof tests[0]);
 }
