@@ -1,8 +1,5 @@
-// faulty.h - servers (servers.h) whose messages and disks misbehave.
-//
-// Requests and replies are lost, late and repeated; links fail, also in one
-// direction alone; writes to disks take a while; and servers crash at any time,
-// even during a write. All faults are drawn from one seed.
+// faulty.h - for helpers that an instructor has copied from versions 7.0 to
+// 10.0, which draw their own random numbers. New tests use safety_moves.h.
 #ifndef LAB3_RAFT_TESTS_FAULTY_H
 #define LAB3_RAFT_TESTS_FAULTY_H
 
@@ -16,8 +13,8 @@ extern struct random chance; // the test draws from it too
 void faulty_begin(unsigned count, uint64_t seed);
 void faulty_end(void);
 
-// Advances all servers by 1 ms. With `faults`, new faults may occur; otherwise
-// all links work, and crashed servers restart.
+// Advances the servers of network.h by 1 ms. With `faults`, servers may crash,
+// and one may be cut off.
 void faulty_step(bool faults);
 
 bool happens(unsigned per_mille);

@@ -9,13 +9,8 @@
 #include "lab3-paxos/raft/rejoin.h"
 #include "lab3-paxos/raft/snapshot.h"
 #include "lab3-paxos/raft/storage.h"
-#include "lab3-paxos/raft/tests/faulty.h"
-#include "lab3-paxos/raft/tests/figure3.h"
+#include "lab3-paxos/raft/tests/safety_moves.h"
 #include "lab3-paxos/raft/tests/servers.h"
-
-enum {
-    RUNS = 12, // under random faults
-};
 
 static struct raft *raft(unsigned i)
 {
@@ -293,11 +288,9 @@ END_TEST
 
 START_TEST(the_five_properties_hold)
 {
-    uint64_t seed = random_seed();
-    disk_losses = 300;
-    for (unsigned i = 0; i < RUNS; i++)
-        figure3_run(seed + i);
-    ck_assert_uint_gt(had.rejoined, RUNS);
+    struct sequence_plan plan = {&safety_busy, STEP_LOST_DISKS,
+                                 .long_count = 1000, .long_size = 120};
+    sequence_test(&plan);
 }
 END_TEST
 
