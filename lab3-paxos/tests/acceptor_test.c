@@ -1,84 +1,38 @@
-// The core of an acceptor, and ballots.
-#include <string.h>
-
+// The core of an acceptor, and ballots. acceptor_rules.c judges each call, with
+// the ballots and the value in its vote.
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
-#include "lab3-paxos/acceptor.h"
 #include "lab3-paxos/paxos.h"
+#include "lab3-paxos/tests/acceptor_rules.h"
 #include "lab3-paxos/tests/ballots.h"
 #include "lab3-paxos/tests/points.h"
+#include "lab3-paxos/tests/sample_values.h"
 
-static struct acceptor a;
-
-static void begin(void)
-{
-    unit_scenario("at a new acceptor; ballots are ROUND.PEER");
-    acceptor_init(&a);
-}
+#define OK PX__VERDICT__OK
+#define REJECTED PX__VERDICT__REJECTED
+#define DECIDED PX__VERDICT__DECIDED
 
 static const char *shown_verdict(int verdict)
 {
     return unit_proto_enum(&px__verdict__descriptor, verdict);
 }
 
-static void note_changes(void)
-{
-    if (!unit_observes())
-        return;
-    unit_state("promised", "none", shown_ballot(a.promised));
-    unit_state("accepted", "none", shown_ballot(a.accepted));
-    unit_state("value", "\"\"", unit_quoted(buf_slice(&a.value)));
-    unit_state("decided", "false", unit_bool(a.decided));
-}
-
-static Px__Vote noted(Px__Vote vote)
-{
-    unit_result("%s", shown_vote(&vote));
-    note_changes();
-    return vote;
-}
-
-// The vote must have this verdict, ballot (`promised` or `accepted`) and value.
-static void expect_vote_at(int line, Px__Vote vote, Px__Verdict verdict,
-                           uint64_t of, const char *value)
-{
-    bool is_refusal = verdict == PX__VERDICT__REJECTED;
-    Px__Vote wanted = PX__VOTE__INIT;
-    wanted.verdict = verdict;
-    wanted.promised = is_refusal ? of : BALLOT_NONE;
-    wanted.accepted = is_refusal ? BALLOT_NONE : of;
-    wanted.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
-    if (vote.verdict != verdict ||
-        (is_refusal ? vote.promised : vote.accepted) != of ||
-        !slice_equal(slice_of(vote.value.data, vote.value.len),
-                     slice_text(value)))
-        unit_fail_value(__FILE__, line, unit_last_result(), shown_vote(&wanted),
-                        "%s", unit_last_call());
-}
-
-#define EXPECT_VOTE(...) expect_vote_at(__LINE__, __VA_ARGS__)
-#define OK PX__VERDICT__OK
-#define REJECTED PX__VERDICT__REJECTED
-#define DECIDED PX__VERDICT__DECIDED
+#define expect_verdict(vote, wanted)                                           \
+    expect_enum(shown_verdict, (vote).verdict, wanted, "%s", unit_last_call())
 
 static Px__Vote prepare(uint64_t b)
 {
-    unit_call("acceptor_prepare(%s)", shown_ballot(b));
-    return noted(acceptor_prepare(&a, b));
+    return judged_acceptor_prepare(b);
 }
 
 static Px__Vote accept(uint64_t b, const char *value)
 {
-    unit_call("acceptor_accept(%s, \"%s\")", shown_ballot(b), value);
-    return noted(acceptor_accept(&a, b, slice_text(value)));
+    return judged_acceptor_accept(b, slice_text(value));
 }
 
 static bool decide(const char *value)
 {
-    unit_call("acceptor_decide(\"%s\")", value);
-    bool result = unit_truth(acceptor_decide(&a, slice_text(value)));
-    note_changes();
-    return result;
+    return judged_acceptor_decide(slice_text(value));
 }
 
 static bool is_valid(uint64_t b)
@@ -91,25 +45,16 @@ static bool is_valid(uint64_t b)
 
 static void ballots_are_unique_and_increase(void *arg)
 {
+    unit_scenario("ballots are ROUND.PEER");
     for (unsigned k = 0; k < PAXOS_PEERS_MAX; k++) {
         uint64_t seen = BALLOT_NONE;
         for (unsigned i = 0; i < 300; i++) {
-            unsigned other = (k + i) % PAXOS_PEERS_MAX;
-            uint64_t b = ballot_above(seen, k);
-            unit_call("ballot_above(%s, peer %u)", shown_ballot(seen), k);
-            unit_result("%s", shown_ballot(b));
-            expect_ballot_above(b, seen, "%s", unit_last_call());
-            expect_eq(ballot_peer(b), k, "the peer of %s", unit_last_call());
-            expect_true(is_valid(b));
-            expect_eq(ballot_round(b), ballot_round(seen) + 1,
-                      "the round of ballot_above(%s, peer %u)",
-                      shown_ballot(seen), k);
-            ck_assert_msg(b != ballot_above(seen, k ^ 1),
-                          "ballot_above(%s) is %s for both peer %u and peer %u",
-                          shown_ballot(seen), shown_ballot(b), k, k ^ 1);
-            seen = ballot(ballot_round(b), other);
+            uint64_t round = ballot_round(judged_ballot_above(seen, k));
+            seen = ballot(round, (k + i) % PAXOS_PEERS_MAX);
         }
     }
+    expect_true(
+        is_valid(judged_ballot_above(ballot(BALLOT_ROUND_MAX - 1, 2), 1)));
     expect_false(is_valid(BALLOT_NONE));
     expect_true(is_valid(ballot(BALLOT_ROUND_MAX, 0)));
     expect_false(is_valid(ballot(BALLOT_ROUND_MAX + 1, 0)));
@@ -120,63 +65,57 @@ static void ballots_are_unique_and_increase(void *arg)
 
 static void promises_never_fall(void *arg)
 {
-    begin();
-    EXPECT_VOTE(prepare(ballot(5, 1)), OK, 0, "");
-    EXPECT_VOTE(prepare(ballot(5, 0)), REJECTED, ballot(5, 1), "");
-    EXPECT_VOTE(prepare(ballot(5, 1)), REJECTED, ballot(5, 1),
-                ""); // a ballot is promised once
-    EXPECT_VOTE(prepare(ballot(5, 2)), OK, 0, "");
-    expect_ballot(a.promised, ballot(5, 2), "the acceptor's `promised`");
-    acceptor_release(&a);
+    judged_acceptor_init();
+    expect_verdict(prepare(ballot(5, 1)), OK);
+    expect_verdict(prepare(ballot(5, 0)), REJECTED);
+    expect_verdict(prepare(ballot(5, 1)), REJECTED); // promised only once
+    expect_verdict(prepare(ballot(5, 2)), OK);
 
-    begin();
+    judged_acceptor_init();
     prepare(ballot(5, 1));
-    EXPECT_VOTE(accept(ballot(4, 7), "low"), REJECTED, ballot(5, 1), "");
-    expect_ballot(a.accepted, BALLOT_NONE, "the acceptor's `accepted`");
-    expect_enum(shown_verdict, accept(ballot(5, 1), "a").verdict, OK, "%s",
-                unit_last_call());
-    expect_enum(shown_verdict, accept(ballot(7, 0), "b").verdict, OK, "%s",
-                unit_last_call()); // without Prepare
-    expect_enum(shown_verdict, accept(ballot(7, 0), "b").verdict, OK, "%s",
-                unit_last_call()); // twice
-    EXPECT_VOTE(prepare(ballot(6, 0)), REJECTED, ballot(7, 0), "");
-    EXPECT_VOTE(prepare(ballot(8, 0)), OK, ballot(7, 0), "b");
-    EXPECT_VOTE(accept(ballot(7, 0), "b"), REJECTED, ballot(8, 0), "");
-    acceptor_release(&a);
+    expect_verdict(accept(ballot(4, 7), "low"), REJECTED);
+    expect_verdict(accept(ballot(5, 1), "a"), OK);
+    expect_verdict(accept(ballot(7, 0), "b"), OK); // without Prepare
+    expect_verdict(accept(ballot(7, 0), "b"), OK); // twice
+    expect_verdict(prepare(ballot(6, 0)), REJECTED);
+    expect_verdict(prepare(ballot(8, 0)), OK);
+    expect_verdict(accept(ballot(7, 0), "b"), REJECTED);
+    judged_acceptor_release();
 }
 
 static void a_promise_carries_the_last_accepted_value(void *arg)
 {
-    begin();
+    judged_acceptor_init();
     accept(ballot(1, 0), "a long value, to be replaced");
     accept(ballot(2, 0), "");
-    EXPECT_VOTE(prepare(ballot(3, 0)), OK, ballot(2, 0), "");
+    expect_verdict(prepare(ballot(3, 0)), OK);
     accept(ballot(3, 0), "c");
-    EXPECT_VOTE(prepare(ballot(4, 0)), OK, ballot(3, 0), "c");
+    expect_verdict(prepare(ballot(4, 0)), OK);
     accept(ballot(4, 0), "c"); // the same value, with a higher ballot
-    EXPECT_VOTE(prepare(ballot(5, 0)), OK, ballot(4, 0), "c");
-    acceptor_release(&a);
+    expect_verdict(prepare(ballot(5, 0)), OK);
+    judged_acceptor_accept(ballot(5, 0), sample_value_largest());
+    expect_verdict(prepare(ballot(6, 0)), OK);
+    judged_acceptor_release();
 }
 
 static void a_decided_value_never_changes(void *arg)
 {
-    begin();
+    judged_acceptor_init();
     accept(ballot(1, 0), "a");
     prepare(ballot(2, 1));
     expect_true(decide("b"));
-    EXPECT_VOTE(prepare(ballot(2, 0)), DECIDED, 0, "b"); // too low
-    EXPECT_VOTE(accept(ballot(2, 0), "c"), DECIDED, 0, "b");
+    expect_verdict(prepare(ballot(2, 0)), DECIDED); // too low
+    expect_verdict(accept(ballot(2, 0), "c"), DECIDED);
     expect_true(decide("b")); // again
     expect_false(decide("c"));
     expect_false(decide(""));
-    EXPECT_VOTE(prepare(ballot(9, 0)), DECIDED, 0, "b");
-    EXPECT_VOTE(accept(ballot(9, 0), "c"), DECIDED, 0, "b");
-    EXPECT_VOTE(accept(ballot(1, 0), "a"), DECIDED, 0, "b");
-    acceptor_release(&a);
-    begin(); // an acceptor without any earlier message
+    expect_verdict(prepare(ballot(9, 0)), DECIDED);
+    expect_verdict(accept(ballot(9, 0), "c"), DECIDED);
+    expect_verdict(accept(ballot(1, 0), "a"), DECIDED);
+    judged_acceptor_init(); // an acceptor without any earlier message
     expect_true(decide(""));
-    EXPECT_VOTE(prepare(ballot(1, 0)), DECIDED, 0, "");
-    acceptor_release(&a);
+    expect_verdict(prepare(ballot(1, 0)), DECIDED);
+    judged_acceptor_release();
 }
 
 // --- The registry ----------------------------------------------------------

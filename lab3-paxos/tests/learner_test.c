@@ -1,59 +1,47 @@
 // The learner: each peer's Done, and the instances that may be forgotten.
-#include <inttypes.h>
-
+// learner_rules.c judges each call.
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
-#include "lab3-paxos/learner.h"
+#include "lab3-paxos/tests/learner_rules.h"
 #include "lab3-paxos/tests/points.h"
 
-static struct learner l; // of peer 1 of 3
+static const struct learner *l; // of peer 1 of 3
 
 static void begin(void)
 {
-    unit_scenario("at peer 1 of the peers 0 to 2");
-    learner_init(&l, 3, 1);
-}
-
-static bool noted(bool result)
-{
-    unit_effect("needs {%" PRIu64 ", %" PRIu64 ", %" PRIu64 "}", l.needs[0],
-                l.needs[1], l.needs[2]);
-    return unit_truth(result);
+    l = judged_learner_init(3, 1);
 }
 
 static bool merge(uint64_t n0, uint64_t n1, uint64_t n2)
 {
     const uint64_t needs[] = {n0, n1, n2};
-    unit_call("learner_merge({%" PRIu64 ", %" PRIu64 ", %" PRIu64 "})", n0, n1,
-              n2);
-    return noted(learner_merge(&l, needs, 3));
+    return judged_learner_merge(needs, 3);
 }
 
 static bool done(int64_t instance)
 {
-    unit_call("learner_done(%" PRId64 ")", instance);
-    return noted(learner_done(&l, instance));
+    return judged_learner_done(instance);
 }
 
 // Min is the lowest instance that any peer is known to need.
 static void expect_min_of_all(void)
 {
     begin();
-    ck_assert_int_eq(learner_min(&l), 0);
+    ck_assert_int_eq(learner_min(l), 0);
     expect_false(done(9));
     expect_false(merge(8, 0, 0));
-    ck_assert_int_eq(learner_min(&l), 0); // nothing is known of peer 2
+    ck_assert_int_eq(learner_min(l), 0); // nothing is known of peer 2
     expect_true(merge(0, 0, 4));
-    ck_assert_int_eq(learner_min(&l), 4);
+    ck_assert_int_eq(learner_min(l), 4);
     expect_true(merge(8, 0, 20));
-    ck_assert_int_eq(learner_min(&l), 8);
+    ck_assert_int_eq(learner_min(l), 8);
     expect_true(merge(30, 0, 0));
-    ck_assert_int_eq(learner_min(&l), 10);
+    ck_assert_int_eq(learner_min(l), 10);
     expect_true(done(50));
-    ck_assert_int_eq(learner_min(&l), 20);
+    ck_assert_int_eq(learner_min(l), 20);
     expect_true(merge(30, 0, 35));
     expect_true(merge(40, 0, 45)); // both entries raise Min
-    ck_assert_int_eq(learner_min(&l), 40);
+    ck_assert_int_eq(learner_min(l), 40);
 }
 
 static void min_never_decreases(void *arg)
@@ -64,23 +52,21 @@ static void min_never_decreases(void *arg)
     expect_true(merge(10, 10, 10));
     expect_false(done(5));
     expect_false(merge(3, 3, 3)); // a late message
-    ck_assert_int_eq(learner_min(&l), 10);
+    ck_assert_int_eq(learner_min(l), 10);
 }
 
 static void a_peer_ignores_what_others_report_of_its_done(void *arg)
 {
     begin();
     expect_false(merge(10, 10, 10));
-    ck_assert_int_eq(learner_min(&l), 0);
+    ck_assert_int_eq(learner_min(l), 0);
     const uint64_t four[] = {50, 50, 50, 50};
-    unit_call("learner_merge({50, 50, 50, 50}, a count of 4)");
-    expect_bool(learner_merge(&l, four, 4), false, "%s",
-                unit_last_call()); // from another list of peers
+    expect_false(judged_learner_merge(four, 4)); // from another list of peers
     done(4);
-    ck_assert_int_eq(learner_min(&l), 5);
+    ck_assert_int_eq(learner_min(l), 5);
     expect_false(merge(UINT64_MAX, 0, UINT64_MAX)); // invalid
     done(20);
-    ck_assert_int_eq(learner_min(&l), 10);
+    ck_assert_int_eq(learner_min(l), 10);
 }
 
 // --- The registry ----------------------------------------------------------
