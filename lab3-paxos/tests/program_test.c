@@ -170,11 +170,12 @@ START_TEST(two_servers_cannot_share_a_name)
 }
 END_TEST
 
-// The only server that still runs is paused, so it could not object.
+// The only server that still runs is paused, so it could not object. If the Put
+// fails, s1 may have ended, and s3 would then start afresh and never return.
 START_TEST(a_restarted_server_is_refused)
 {
     shell_begin("lab3");
-    expect("lab3 kv $o put king lear\n"
+    expect("lab3 kv $o put king lear || exit 1\n"
            "kill -STOP $s1; kill -KILL $s2 $s3; wait $s2 $s3 2>/dev/null\n"
            "lab3 kvd $o --name s3 >all 2>&1; s=$?\n"
            "grep -o 'lab3: .*' all; echo $s\n"
