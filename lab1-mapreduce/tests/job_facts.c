@@ -92,6 +92,8 @@ static int64_t age_for_mean(int64_t mean_ms)
 struct backup_age facts_backup_age(void)
 {
     const struct durations *d = &facts->durations[facts_phase()];
+    if (d->has_foreign)
+        return (struct backup_age){JOB_BACKUP_MS, age_for_mean(d->sum_ms + 1)};
     int64_t mean_ms = d->count > 0 ? d->sum_ms / d->count : 0;
     int64_t error_ms = d->count > 1 ? d->count : 0;
     return (struct backup_age){age_for_mean(mean_ms - error_ms),
@@ -176,12 +178,15 @@ void facts_note_end(struct attempt_fact *attempt, const char *how)
     memmove(attempt, attempt + 1, (size_t)(last - attempt) * sizeof *attempt);
 }
 
-void facts_note_success(struct assignment work, int64_t now_ms)
+void facts_note_success(struct assignment work, const char *worker,
+                        int64_t now_ms)
 {
     const struct attempt_fact *successful = facts_live(work);
     if (successful != NULL) {
-        facts->durations[work.kind].sum_ms += now_ms - successful->start_ms;
-        facts->durations[work.kind].count++;
+        struct durations *d = &facts->durations[work.kind];
+        d->sum_ms += now_ms - successful->start_ms;
+        d->count++;
+        d->has_foreign |= strcmp(successful->worker.text, worker) != 0;
     }
     for (uint32_t i = facts->status.live; i-- > 0;)
         if (is_at_task(&facts->live[i], work))

@@ -51,6 +51,9 @@ struct job_facts {
     struct durations {
         int64_t sum_ms;
         int64_t count;
+        // One of them was reported by another worker. No real worker does that,
+        // so it costs no points to leave such a duration out.
+        bool has_foreign;
     } durations[2]; // by enum task_kind
 };
 
@@ -94,7 +97,8 @@ void facts_note_start(struct assignment work, const char *worker,
 // `how` is a string literal for task_fact.last_end. `attempt` may be NULL.
 void facts_note_end(struct attempt_fact *attempt, const char *how);
 
-void facts_note_success(struct assignment work, int64_t now_ms);
+void facts_note_success(struct assignment work, const char *worker,
+                        int64_t now_ms);
 void facts_note_failure(struct attempt_fact *attempt);
 
 #endif

@@ -347,7 +347,7 @@ static const struct rule_text *note_report(const char *name,
     if (failure != NULL)
         return note_failure(name, work, failure);
     bool is_plain = is_at(facts_live(work), name) && task->live_count == 1;
-    facts_note_success(work, now_ms);
+    facts_note_success(work, name, now_ms);
     return is_plain ? &A_JOB : &SUCCESS;
 }
 
