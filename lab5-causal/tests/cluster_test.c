@@ -475,7 +475,32 @@ static void catching_up_is_causal(struct cluster *c)
     END(r);
 }
 
-// s3 receives two dependent writes, and crashes after its first flush.
+// s3 receives a long question and its short answer, and crashes when half of
+// their bytes are in its file. That half survives only some of the crashes.
+static void tear_a_flush(struct run *r, int asker)
+{
+    enum { FLUSH_TICKS = 30 };
+    struct cluster *c = r->c;
+    cluster_partition(c, "s1 s2", "s3", CUT_REFUSE);
+    r->padding = 400;
+    PUT(r, 1, asker, 1);
+    r->padding = 0;
+    AWAIT(r, 1, asker, PUT(r, 1, 3 - asker, 2));
+    cluster_hold_at(c, "s3", CRASH_OUTFILE_APPEND, NULL, 1);
+    cluster_heal(c);
+    for (int i = 0; i < FLUSH_TICKS && !cluster_is_held(c, "s3"); i++)
+        cluster_wait_ticks(c, 1);
+    run_isolate(r);
+    cluster_kill(c, "s3");
+    cluster_disarm(c, "s3");
+    cluster_restart(c, "s3", DISK_KEPT);
+    GET(r, 3, 3, 2);
+    GET(r, 3, 3, 1);
+    SETTLE(r);
+}
+
+// s3 receives two dependent writes, and crashes after its first flush. Then it
+// crashes during such flushes.
 static void crash_while_catching_up(struct cluster *c)
 {
     struct run *r = run_begin(c, 3, WITH_SESSIONS);
@@ -493,6 +518,8 @@ static void crash_while_catching_up(struct cluster *c)
         GET(r, 3, 3, 1);
         SETTLE(r);
     }
+    for (int i = 0; i < 10; i++)
+        tear_a_flush(r, i < 2 ? 1 : 2);
     END(r);
 }
 
