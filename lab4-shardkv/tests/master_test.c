@@ -1,6 +1,6 @@
 // The core of a shard master: operations in, answers out. There is no log: the
 // tests decide what is applied, and in which order. One test for each of the
-// rules C1 to C6 of master.h.
+// rules C1 to C6 of master.h. master_rules.c judges each call.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/unit.h"
 #include "lab4-shardkv/config.h"
-#include "lab4-shardkv/master.h"
+#include "lab4-shardkv/tests/master_rules.h"
 #include "lab4-shardkv/tests/names.h"
 #include "lab4-shardkv/tests/points.h"
 
@@ -27,9 +27,7 @@ static uint64_t sequence;           // of the client ME
 // A new master, for each part of a test.
 static void begin(void)
 {
-    master_free(master);
-    unit_scenario("at a new master with %d shards", SHARDS);
-    master = master_new(SHARDS);
+    master = judged_master_new(SHARDS);
     sequence = 0;
 }
 
@@ -56,92 +54,16 @@ static Shard__MasterOperation operation(Shard__MasterKind kind)
     return op;
 }
 
-static const char *shown_group(const Shard__Group *group)
-{
-    if (group->n_servers != 3)
-        return unit_text("%" PRIu64 " with %zu servers", group->gid,
-                         group->n_servers);
-    return unit_text("%" PRIu64 "=%s,%s,%s", group->gid, group->servers[0],
-                     group->servers[1], group->servers[2]);
-}
-
-static const char *shown_operation(const Shard__MasterOperation *op)
-{
-    const char *text = master_kind_name(op->kind);
-    if (op->kind == SHARD__MASTER_KIND__QUERY)
-        return op->number == CONFIG_NEWEST
-                   ? "QUERY of the newest"
-                   : unit_text("QUERY %" PRIu64, op->number);
-    if (op->kind == SHARD__MASTER_KIND__MOVE)
-        text = unit_text("MOVE shard %u to", op->shard);
-    if (op->n_groups + op->n_gids == 0 && op->kind != SHARD__MASTER_KIND__CLOSE)
-        text = unit_text("%s no group", text);
-    for (size_t i = 0; i < op->n_groups; i++)
-        text = unit_text("%s %s", text, shown_group(op->groups[i]));
-    for (size_t i = 0; i < op->n_gids; i++)
-        text = unit_text("%s %" PRIu64, text, op->gids[i]);
-    return unit_text("%s; client %d, sequence %d", text, (int)op->client,
-                     (int)op->sequence);
-}
-
-static void note_changes(void)
-{
-    if (!unit_observes())
-        return;
-    const Shard__Config *newest = master_config(master, CONFIG_NEWEST);
-    const char *owners = "";
-    for (size_t i = 0; i < newest->n_owners && i < SHARDS; i++)
-        owners = unit_text("%s %" PRIu64, owners, newest->owners[i]);
-    unit_count("newest", newest->number);
-    unit_count("groups", newest->n_groups);
-    if (newest->number > 0 && newest->n_owners <= SHARDS)
-        unit_state("owners", "", owners + (owners[0] == ' '));
-    unit_count("sessions", master_sessions(master));
-}
-
-static Shard__MasterAnswer *noted_apply(const Shard__MasterOperation *op)
-{
-    unit_call("master_apply(%s)", shown_operation(op));
-    Shard__MasterAnswer *got = master_apply(master, op);
-    if (got == NULL)
-        unit_result("NULL");
-    else if (got->config == NULL)
-        unit_result("%s", master_status_name(got->status));
-    else
-        unit_result("%s, configuration %" PRIu64,
-                    master_status_name(got->status), got->config->number);
-    note_changes();
-    return got;
-}
-
-#define expect_no_answer(op) expect_result(noted_apply(op), NULL)
-
-// The groups of a request are freed after it: a configuration needs copies.
-static void expect_copies(const Shard__MasterOperation *op)
-{
-    const Shard__Config *newest = master_config(master, CONFIG_NEWEST);
-    for (size_t i = 0; i < newest->n_groups; i++)
-        for (size_t k = 0; k < op->n_groups; k++)
-            ck_assert_msg(newest->groups[i] != op->groups[k] &&
-                              newest->groups[i]->servers !=
-                                  op->groups[k]->servers,
-                          "a configuration has a group of the request, and "
-                          "needs a copy: the caller frees the request");
-}
+#define expect_no_answer(op) expect_result(judged_master_apply(op), NULL)
 
 static Shard__MasterStatus apply(const Shard__MasterOperation *op)
 {
     if (answer != NULL)
         shard__master_answer__free_unpacked(answer, NULL);
 
-    answer = noted_apply(op);
+    answer = judged_master_apply(op);
     ck_assert_msg(answer != NULL, "%s is NULL; expected an answer",
                   unit_last_call());
-    ck_assert_msg(answer->status == SHARD__MASTER_STATUS__OK ||
-                      answer->config == NULL,
-                  "the answer %s has a configuration, and must have none",
-                  master_status_name(answer->status));
-    expect_copies(op);
     return answer->status;
 }
 
@@ -286,9 +208,7 @@ static void expect_configuration_0(void)
 
 static void expect_shards(size_t count)
 {
-    master_free(master);
-    unit_scenario("at a new master with %zu shards", count);
-    master = master_new(count);
+    master = judged_master_new(count);
     sequence = 0;
     expect(OK, join_two(1, 2));
     const Shard__Config *config = query(1);
@@ -621,7 +541,6 @@ static void expect_closed_sessions_stay_closed(void)
     join(1);
     Shard__MasterOperation op = operation(SHARD__MASTER_KIND__CLOSE);
     expect(OK, apply(&op));
-    ck_assert_msg(answer->config == NULL, "a Close gets a configuration");
     expect(OK, apply(&op)); // a retry
     uint64_t gid = 1;
     op.kind = SHARD__MASTER_KIND__LEAVE; // with the number of the Close
@@ -633,7 +552,6 @@ static void expect_closed_sessions_stay_closed(void)
     op.kind = SHARD__MASTER_KIND__CLOSE; // of a session that never was
     op.client = ME + 1;
     expect(OK, apply(&op));
-    ck_assert_msg(answer->config == NULL, "a Close gets a configuration");
 }
 
 // One for each client, however much it does, and for SESSIONS_MAX clients.
