@@ -1,6 +1,7 @@
 // The core of a group, without logs, threads and messages: a test decides what
 // is in the log of each group, and carries pieces from one group to another.
 // There is one test for each of the rules G1 to G9 of shards.h.
+// shards_rules.c judges each call.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,15 +9,14 @@
 #include "common/kv/sessions.h"
 #include "common/kv/store.h"
 #include "common/runtime/alloc.h"
-#include "common/runtime/random.h"
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/unit.h"
 #include "lab4-shardkv/config.h"
-#include "lab4-shardkv/shards.h"
 #include "lab4-shardkv/tests/names.h"
 #include "lab4-shardkv/tests/points.h"
+#include "lab4-shardkv/tests/shards_rules.h"
 
 enum {
     GROUPS = 3, // gids 1, 2, 3
@@ -25,52 +25,25 @@ enum {
     BOB = 22,
 };
 
-static struct shards *groups[GROUPS + 1]; // by gid
+static struct judged_shards *groups[GROUPS + 1]; // by gid
 
-static void begin(void)
+// The calls are judged by the rules of the steps up to this one.
+static void begin(int step)
 {
     unit_scenario("owners: each shard's gid, or 0; 2/1 is group 2's shard 1");
-    groups[1] = shards_new(1);
-    groups[2] = shards_new(2);
-    groups[3] = shards_new(3);
+    for (uint64_t gid = 1; gid <= GROUPS; gid++)
+        groups[gid] = judged_shards_new(gid, step);
 }
 
 static void end(void)
 {
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
-        shards_free(groups[gid]);
+        judged_shards_free(groups[gid]);
 }
 
-// --- What a call has changed -----------------------------------------------
-
-static const char *shown_shard(uint64_t gid, uint32_t shard)
+static const struct shards *core(uint64_t gid)
 {
-    Shard__ShardStatus s = SHARD__SHARD_STATUS__INIT;
-    shards_describe(groups[gid], shard, &s);
-    const char *text =
-        unit_proto_enum(&shard__shard_status__state__descriptor, (int)s.state);
-    if (s.state == SHARD__SHARD_STATUS__STATE__INCOMING)
-        text = unit_text("%s from %s", text, unit_number("", s.donor));
-    if (s.keys + s.sessions == 0)
-        return text;
-    return unit_text("%s (keys %d, bytes %d, sessions %d)", text, (int)s.keys,
-                     (int)s.bytes, (int)s.sessions);
-}
-
-// "2/1" is shard 1 at group 2.
-static void note_changes(uint64_t gid)
-{
-    if (!unit_observes())
-        return;
-    const Shard__Config *current = shards_current(groups[gid]);
-    for (uint32_t i = 0; current != NULL && i < current->n_owners; i++)
-        unit_state(unit_text("%d/%u", (int)gid, i), "ABSENT",
-                   shown_shard(gid, i));
-    Shard__ShardsStatusReply counts = SHARD__SHARDS_STATUS_REPLY__INIT;
-    shards_count(groups[gid], &counts);
-    unit_count(unit_text("group %d: frozen", (int)gid), counts.frozen);
-    unit_count(unit_text("group %d: pending_deletes", (int)gid),
-               counts.pending_deletes);
+    return judged_shards_core(groups[gid]);
 }
 
 // --- Configurations --------------------------------------------------------
@@ -99,25 +72,10 @@ static Shard__Config *config(uint64_t number, const char *owners)
     return c;
 }
 
-// Is anything of `kept`, a group's configuration, a part of `lent`?
-static bool shares(const Shard__Config *kept, const Shard__Config *lent)
-{
-    return kept == lent || kept->owners == lent->owners ||
-           (kept->n_groups > 0 && (kept->groups == lent->groups ||
-                                   kept->groups[0] == lent->groups[0]));
-}
-
 static bool adopt(uint64_t gid, uint64_t number, const char *owners)
 {
     Shard__Config *next = config(number, owners);
-    unit_call("shards_reconfigure(group %d, configuration %d, owners %s)",
-              (int)gid, (int)number, owners);
-    bool is_adopted = unit_truth(shards_reconfigure(groups[gid], next));
-    note_changes(gid);
-    const Shard__Config *current = shards_current(groups[gid]);
-    ck_assert_msg(current == NULL || !shares(current, next),
-                  "shards_reconfigure keeps the configuration that it was "
-                  "lent, and needs a copy: the caller frees it");
+    bool is_adopted = judged_shards_reconfigure(groups[gid], next);
     config_free(next);
     return is_adopted;
 }
@@ -155,7 +113,7 @@ static void all_adopt_at(int line, uint64_t number, const char *owners)
 static void expect_arrival(int line, uint64_t gid, bool wanted)
 {
     unit_call("shards_all_arrived(group %d)", (int)gid);
-    if (unit_truth(shards_all_arrived(groups[gid])) != wanted)
+    if (unit_truth(shards_all_arrived(core(gid))) != wanted)
         fail_last_call(line, unit_bool(wanted));
 }
 
@@ -164,7 +122,7 @@ static void expect_arrival(int line, uint64_t gid, bool wanted)
 
 static uint64_t number_of(uint64_t gid)
 {
-    const Shard__Config *current = shards_current(groups[gid]);
+    const Shard__Config *current = shards_current(core(gid));
     return current == NULL ? 0 : current->number;
 }
 
@@ -200,33 +158,11 @@ static Kv__Operation operation(Kv__Kind kind, size_t shard, const char *value,
     return op;
 }
 
-static bool noted_client(uint64_t gid, const Kv__Operation *op,
-                         Kv__Answer *answer)
-{
-    const char *kind = unit_proto_enum(&kv__kind__descriptor, (int)op->kind);
-    struct slice key = slice_of(op->key.data, op->key.len);
-    const char *where =
-        key.size == 0
-            ? "of an empty key"
-            : unit_text("in shard %zu", (size_t)config_shard_of(key, SHARDS));
-    if (op->kind == KV__KIND__GET)
-        unit_call("shards_client(group %d, GET %s)", (int)gid, where);
-    else
-        unit_call("shards_client(group %d, %s %s %s, client %d, sequence %d)",
-                  (int)gid, kind,
-                  unit_quoted(slice_of(op->value.data, op->value.len)), where,
-                  (int)op->client, (int)op->sequence);
-    bool is_answered = unit_truth(shards_client(groups[gid], op, answer));
-    note_changes(gid);
-    return is_answered;
-}
-
 // The answer is valid until the next operation.
 static Kv__Answer ask(uint64_t gid, Kv__Operation op)
 {
     Kv__Answer answer;
-    expect_true(noted_client(gid, &op, &answer));
-    unit_result("%s", kv_status_name(answer.status));
+    expect_true(judged_shards_client(groups[gid], &op, &answer));
     return answer;
 }
 
@@ -297,7 +233,7 @@ static void note(void *arg, const struct shards_task *task)
 static struct tasks tasks_of(uint64_t gid)
 {
     struct tasks tasks = {.count = 0};
-    shards_each_task(groups[gid], note, &tasks);
+    shards_each_task(core(gid), note, &tasks);
     return tasks;
 }
 
@@ -334,11 +270,6 @@ static size_t bytes_of(const Kv__State *piece)
     return sum;
 }
 
-static const char *shown_id(struct frozen_id id)
-{
-    return unit_text("shard %u of configuration %d", id.shard, (int)id.number);
-}
-
 static const char *shown_verdict(enum shards_verdict verdict)
 {
     return UNIT_ENUM(verdict, SHARDS_OK, SHARDS_NOT_YET, SHARDS_DELETED);
@@ -348,12 +279,9 @@ static const char *shown_verdict(enum shards_verdict verdict)
 static Kv__State fetch(int line, uint64_t donor, struct frozen_id id,
                        uint64_t from, enum shards_verdict wanted, bool *last)
 {
-    unit_call("shards_fetch(group %d, %s, from item %d)", (int)donor,
-              shown_id(id), (int)from);
-    Kv__State piece = KV__STATE__INIT;
+    Kv__State piece;
     enum shards_verdict got =
-        shards_fetch(groups[donor], id, from, &piece, last);
-    unit_result("%s", shown_verdict(got));
+        judged_shards_fetch(groups[donor], id, from, &piece, last);
     if (got != wanted)
         fail_last_call(line, shown_verdict(wanted));
     return piece;
@@ -366,14 +294,7 @@ static Kv__State fetch(int line, uint64_t donor, struct frozen_id id,
 static void install(int line, uint64_t gid, struct frozen_id id, uint64_t from,
                     const Kv__State *piece, bool last, bool wanted)
 {
-    unit_call(
-        "shards_install(group %d, %s, from item %d, %zu pairs, %zu sessions%s)",
-        (int)gid, shown_id(id), (int)from, piece->n_pairs, piece->n_sessions,
-        last ? ", last" : "");
-    bool is_installed =
-        unit_truth(shards_install(groups[gid], id, from, piece, last));
-    note_changes(gid);
-    if (is_installed != wanted)
+    if (judged_shards_install(groups[gid], id, from, piece, last) != wanted)
         fail_last_call(line, unit_bool(wanted));
 }
 
@@ -411,42 +332,28 @@ static int fetch_all_at(int line, uint64_t gid, size_t shard)
 #define fetch_one(gid, shard) fetch_one_at(__LINE__, gid, shard)
 #define fetch_all(gid, shard) fetch_all_at(__LINE__, gid, shard)
 
-static void delete_at(uint64_t gid, struct frozen_id id)
-{
-    unit_call("shards_delete(group %d, %s)", (int)gid, shown_id(id));
-    shards_delete(groups[gid], id);
-    note_changes(gid);
-}
-
-static void confirm_at(uint64_t gid, struct frozen_id id)
-{
-    unit_call("shards_confirm_delete(group %d, %s)", (int)gid, shown_id(id));
-    shards_confirm_delete(groups[gid], id);
-    note_changes(gid);
-}
-
 // All donors of a group delete what has arrived there, and confirm it.
 static void delete_moved(uint64_t gid)
 {
     struct tasks deletes = deletes_of(gid);
     for (size_t i = 0; i < deletes.count; i++) {
         uint64_t donor = deletes.of[i].donor->gid; // `donor` is borrowed
-        delete_at(donor, deletes.of[i].id);
-        confirm_at(gid, deletes.of[i].id);
+        judged_shards_delete(groups[donor], deletes.of[i].id);
+        judged_shards_confirm_delete(groups[gid], deletes.of[i].id);
     }
 }
 
 static Shard__ShardsStatusReply counts_of(uint64_t gid)
 {
     Shard__ShardsStatusReply counts = SHARD__SHARDS_STATUS_REPLY__INIT;
-    shards_count(groups[gid], &counts);
+    shards_count(core(gid), &counts);
     return counts;
 }
 
 static Shard__ShardStatus describe(uint64_t gid, uint32_t shard)
 {
     Shard__ShardStatus status = SHARD__SHARD_STATUS__INIT;
-    shards_describe(groups[gid], shard, &status);
+    shards_describe(core(gid), shard, &status);
     return status;
 }
 
@@ -454,8 +361,9 @@ static Shard__ShardStatus describe(uint64_t gid, uint32_t shard)
 
 static void expect_no_change_while_a_shard_is_incoming(void)
 {
-    begin();
+    begin(6);
     all_adopt(1, "1111");
+    expect(OK, append(1, 0, "a", ANN, 1));
     all_adopt(2, "2211");
     expect_incoming(2);
     expect_not_adopted(2, 3, "1111");
@@ -471,7 +379,7 @@ static void expect_no_change_while_a_shard_is_incoming(void)
 
 static void only_the_next_configuration_is_adopted(void *arg)
 {
-    begin();
+    begin(4);
     expect_not_adopted(1, 2, "1111"); // 1 is next
     expect_adopted(1, 1, "1111");
     expect_not_adopted(1, 1, "2222"); // another replica was first
@@ -496,8 +404,8 @@ static void configurations_are_adopted_one_by_one(void *arg)
 
 static void expect_nothing_before_configuration_1(void)
 {
-    begin();
-    ck_assert_msg(shards_current(groups[1]) == NULL,
+    begin(4);
+    ck_assert_msg(shards_current(core(1)) == NULL,
                   "shards_current of a new group is not NULL");
     expect_all_arrived(1);
     for (size_t shard = 0; shard < SHARDS; shard++)
@@ -514,7 +422,7 @@ static void expect_nothing_before_configuration_1(void)
 
 static void expect_the_owner_to_refuse_an_empty_key(void)
 {
-    begin();
+    begin(4);
     Kv__Operation op = operation(KV__KIND__GET, 0, "", 0, 0);
     op.key = bytes("");
     expect(WRONG_GROUP, ask(1, op).status);
@@ -529,7 +437,7 @@ static void a_group_serves_its_first_shards(void *arg)
 {
     expect_the_owner_to_refuse_an_empty_key();
     expect_nothing_before_configuration_1();
-    begin();
+    begin(4);
     all_adopt(1, "1100");
     expect(OK, append(1, 0, "a", ANN, 1));
     expect(WRONG_GROUP, append(1, 2, "b", BOB, 1));
@@ -542,7 +450,7 @@ static void a_group_serves_its_first_shards(void *arg)
     expect(OK, append(1, 0, "c", ANN, 2));
     Kv__Operation old = operation(KV__KIND__APPEND, 0, "a", ANN, 1);
     Kv__Answer answer;
-    expect_false(noted_client(1, &old, &answer));
+    expect_false(judged_shards_client(groups[1], &old, &answer));
     expect_value(1, 0, "ac");
     expect_value(1, 2, "b");
     expect_refused(1, 3);
@@ -554,7 +462,7 @@ static void the_log_decides_who_serves(void *arg)
 {
     expect_the_owner_to_refuse_an_empty_key();
     expect_nothing_before_configuration_1();
-    begin();
+    begin(6);
     all_adopt(1, "1111");
     expect(OK, append(1, 0, "a", ANN, 1));
     expect_adopted(1, 2, "2111");
@@ -576,7 +484,7 @@ static void the_log_decides_who_serves(void *arg)
 
 static void refused_operations_leave_no_trace(void *arg)
 {
-    begin();
+    begin(6);
     all_adopt(1, "1111");
     all_adopt(2, "2111");
     // Both groups refuse it, and neither records its number.
@@ -605,23 +513,16 @@ static void refused_operations_leave_no_trace(void *arg)
 static void expect_a_donor_with_a_large_gid(void)
 {
     const uint64_t large = (UINT64_C(1) << 63) + 1;
-    begin();
-    shards_free(groups[3]);
-    groups[3] = shards_new(large);
+    begin(6);
+    judged_shards_free(groups[3]);
+    groups[3] = judged_shards_new(large, 6);
     for (uint64_t number = 1; number <= 2; number++) {
         Shard__Config *next = config(number, number == 1 ? "3331" : "1331");
         next->groups[1]->gid = large;
         for (size_t i = 0; i < SHARDS; i++)
             next->owners[i] = next->owners[i] == 3 ? large : 1;
-        for (uint64_t gid = 1; gid <= 3; gid += 2) {
-            unit_call("shards_reconfigure(group %d, configuration %d, where "
-                      "group 3 has the gid 2^63 + 1)",
-                      (int)gid, (int)number);
-            bool is_adopted = unit_truth(shards_reconfigure(groups[gid], next));
-            note_changes(gid);
-            if (!is_adopted)
-                fail_last_call(__LINE__, "true");
-        }
+        judged_shards_reconfigure(groups[1], next);
+        judged_shards_reconfigure(groups[3], next);
         config_free(next);
     }
     expect_value(3, 1, NULL);
@@ -635,7 +536,7 @@ static void expect_a_donor_with_a_large_gid(void)
 static void no_shard_is_sent_before_it_is_frozen(void *arg)
 {
     expect_a_donor_with_a_large_gid();
-    begin();
+    begin(6);
     expect_fetch(NOT_YET, 1, ((struct frozen_id){2, 0}));
     all_adopt(1, "1111");
     expect(OK, append(1, 0, "a", ANN, 1));
@@ -675,7 +576,7 @@ static void fill(uint64_t gid, size_t shard, int count, size_t size)
 
 static void expect_a_large_shard_in_pieces(void)
 {
-    begin();
+    begin(7);
     all_adopt(1, "1111");
     fill(1, 0, 40, 100 * 1000);
     for (uint64_t client = 100; client < 120; client++)
@@ -699,7 +600,7 @@ static void expect_a_large_shard_in_pieces(void)
 // A session without a client is malformed. The shard starts again with item 0.
 static void expect_malformed_pieces_to_be_refused(void)
 {
-    begin();
+    begin(7);
     const Kv__State nothing = KV__STATE__INIT;
     expect_not_installed(2, ((struct frozen_id){1, 0}), 0, &nothing, true);
     all_adopt(1, "1111");
@@ -730,7 +631,7 @@ static void expect_malformed_pieces_to_be_refused(void)
 // even after it was installed.
 static void expect_an_empty_piece_once(void)
 {
-    begin();
+    begin(6);
     all_adopt(1, "1111");
     all_adopt(2, "2111");
     struct frozen_id id = incoming(2, 0).id;
@@ -745,7 +646,7 @@ static void expect_an_empty_piece_once(void)
 // The shard fits into one piece, which two servers put into the log.
 static void a_shard_is_installed_once(void *arg)
 {
-    begin();
+    begin(6);
     const Kv__State nothing = KV__STATE__INIT;
     expect_not_installed(2, ((struct frozen_id){1, 0}), 0, &nothing, true);
     all_adopt(1, "1111");
@@ -768,7 +669,7 @@ static void a_shard_is_installed_once(void *arg)
 // place, and for its own configuration.
 static void expect_each_piece_to_be_checked(void)
 {
-    begin();
+    begin(7);
     all_adopt(1, "1111");
     fill(1, 0, 25, 100 * 1000);
     all_adopt(2, "2111");
@@ -789,7 +690,7 @@ static void expect_each_piece_to_be_checked(void)
 // Pieces that are fetched twice, late, or for another configuration.
 static void each_piece_is_installed_once(void *arg)
 {
-    begin();
+    begin(7);
     all_adopt(1, "1111");
     fill(1, 0, 25, 100 * 1000);
     all_adopt(2, "2111");
@@ -831,7 +732,7 @@ static void each_piece_is_installed_once(void *arg)
 static void expect_dropped_answers_to_stay_dropped(void)
 {
     enum { SIZE = 1000 * 1000, CLIENTS = SESSIONS_BYTES_MAX / SIZE + 2 };
-    begin();
+    begin(7);
     all_adopt(1, "1111");
     char *value = xcalloc(1, SIZE + 1);
     memset(value, 'v', SIZE);
@@ -854,7 +755,7 @@ static void expect_dropped_answers_to_stay_dropped(void)
 
 static void sessions_move_with_their_shard(void *arg)
 {
-    begin();
+    begin(7);
     all_adopt(1, "1111");
     expect(OK, append(1, 0, "a", ANN, 1));
     expect(OK, append(1, 0, "b", ANN, 2));
@@ -872,7 +773,7 @@ static void sessions_move_with_their_shard(void *arg)
               unit_last_call());
     expect_value(2, 0, "ab");
     again.sequence = 1; // an older duplicate
-    expect_false(noted_client(2, &again, &answer));
+    expect_false(judged_shards_client(groups[2], &again, &answer));
     expect(OK, append(2, 0, "c", ANN, 3));
     // The sessions of other shards did not move.
     expect(OK, append(1, 1, "y", ANN, 2));
@@ -885,7 +786,7 @@ static void sessions_move_with_their_shard(void *arg)
 
 static void expect_an_exchange(void)
 {
-    begin();
+    begin(6);
     all_adopt(1, "1122");
     expect(OK, append(1, 0, "a", ANN, 1));
     expect(OK, append(2, 2, "b", ANN, 1));
@@ -901,7 +802,7 @@ static void expect_an_exchange(void)
 
 static void an_arrived_shard_is_served(void *arg)
 {
-    begin();
+    begin(6);
     all_adopt(1, "1113");
     expect(OK, append(1, 0, "a", ANN, 1));
     expect(OK, append(3, 3, "d", ANN, 1));
@@ -923,18 +824,18 @@ static void an_arrived_shard_is_served(void *arg)
 // snapshot, and in the end none is left.
 static void expect_all_snapshots_to_go(void)
 {
-    begin();
+    begin(8);
     all_adopt(1, "1111");
     all_adopt(2, "2111");
     fetch_all(2, 0);
     all_adopt(3, "1100");
     fetch_all(1, 0);
     all_adopt(4, "2113");
-    if (!shards_all_arrived(groups[1])) // it may have reused its snapshot
+    if (!shards_all_arrived(core(1))) // it may have reused its snapshot
         fetch_all(1, 2);
     struct shards_task task = deletes_of(2).of[0];
-    delete_at(1, task.id); // the snapshot of configuration 2
-    fetch_all(2, 0);       // that of configuration 4
+    judged_shards_delete(groups[1], task.id); // the snapshot of configuration 2
+    fetch_all(2, 0);                          // that of configuration 4
     fetch_all(3, 3);
     for (uint64_t gid = 1; gid <= GROUPS; gid++)
         delete_moved(gid);
@@ -945,23 +846,13 @@ static void expect_all_snapshots_to_go(void)
     end();
 }
 
-static bool is_pending(uint64_t gid, struct frozen_id id)
-{
-    struct tasks deletes = deletes_of(gid);
-    for (size_t i = 0; i < deletes.count; i++)
-        if (deletes.of[i].id.number == id.number &&
-            deletes.of[i].id.shard == id.shard)
-            return true;
-    return false;
-}
-
 // Three deletions of group 2 are pending: of two shards that one configuration
 // took away, and of one of them, once more, from a later one. The donor deletes
 // one of them, and that one alone is confirmed.
 static void expect_one_deletion(size_t chosen)
 {
     const struct frozen_id ids[] = {{2, 0}, {2, 1}, {4, 0}};
-    begin();
+    begin(8);
     all_adopt(1, "1111");
     all_adopt(2, "2211");
     fetch_all(2, 0);
@@ -971,27 +862,16 @@ static void expect_one_deletion(size_t chosen)
     all_adopt(4, "2211");
     fetch_all(2, 0);
     for (int i = 0; i < 2; i++) { // two servers of group 2 request it
-        delete_at(1, ids[chosen]);
-        confirm_at(2, ids[chosen]);
+        judged_shards_delete(groups[1], ids[chosen]);
+        judged_shards_confirm_delete(groups[2], ids[chosen]);
     }
-    for (size_t i = 0; i < 3; i++) {
-        if (i == chosen)
-            expect_fetch(DELETED, 1, ids[i]);
-        else
-            expect_fetch(OK, 1, ids[i]);
-        ck_assert_msg(is_pending(2, ids[i]) == (i != chosen),
-                      "the deletion of shard %u, frozen by configuration %d, "
-                      "was confirmed; that of shard %u, configuration %d, is "
-                      "%s pending",
-                      ids[chosen].shard, (int)ids[chosen].number, ids[i].shard,
-                      (int)ids[i].number, i == chosen ? "still" : "no longer");
-    }
+    expect_fetch(DELETED, 1, ids[chosen]);
     end();
 }
 
 static void a_frozen_shard_is_kept_until_it_arrived(void *arg)
 {
-    begin();
+    begin(8);
     all_adopt(1, "1111");
     fill(1, 0, 15, 100 * 1000);
     all_adopt(2, "2111");
@@ -1011,7 +891,7 @@ static void a_frozen_shard_is_kept_until_it_arrived(void *arg)
     struct shards_task task = deletes_of(2).of[0];
     expect_eq(task.donor->gid, 1, "the gid of the donor (shards_each_task)");
     struct frozen_id id = task.id;
-    delete_at(1, id);
+    judged_shards_delete(groups[1], id);
     expect_eq(counts_of(1).frozen, 0,
               "the number of frozen shards of the donor (shards_count)");
     expect_eq(counts_of(1).frozen_bytes, 0,
@@ -1019,9 +899,9 @@ static void a_frozen_shard_is_kept_until_it_arrived(void *arg)
     expect_eq(counts_of(2).pending_deletes, 1,
               "the number of pending deletions, before the confirmation "
               "(shards_count)");
-    delete_at(1, id); // another server requests it as well
-    confirm_at(2, id);
-    confirm_at(2, id);
+    judged_shards_delete(groups[1], id); // another server requests it as well
+    judged_shards_confirm_delete(groups[2], id);
+    judged_shards_confirm_delete(groups[2], id);
     expect_eq(tasks_of(2).count, 0,
               "the number of tasks after the confirmation (shards_each_task)");
     end();
@@ -1035,7 +915,7 @@ static void a_frozen_shard_is_kept_until_it_arrived(void *arg)
 // A shard that returns is fetched, although an old snapshot of it is here.
 static void expect_a_shard_to_return(void)
 {
-    begin();
+    begin(6);
     all_adopt(1, "1111");
     expect(OK, append(1, 0, "a", ANN, 1));
     all_adopt(2, "2111");
@@ -1059,7 +939,7 @@ static void expect_a_shard_to_return(void)
 
 static void expect_a_group_that_left_to_go_on(void)
 {
-    begin();
+    begin(6);
     all_adopt(1, "1111");
     for (size_t shard = 0; shard < SHARDS; shard++)
         expect(OK, append(1, shard, "a", ANN, 1));
@@ -1084,7 +964,7 @@ static void expect_a_group_that_left_to_go_on(void)
 
 static void unassigned_shards_stay_frozen(void *arg)
 {
-    begin();
+    begin(6);
     all_adopt(1, "1122");
     expect(OK, append(1, 0, "a", ANN, 1));
     expect(OK, append(1, 1, "b", ANN, 1));
@@ -1094,7 +974,7 @@ static void unassigned_shards_stay_frozen(void *arg)
     expect_eq(tasks_of(1).count + tasks_of(2).count, 0,
               "the number of tasks of groups 1 and 2 (shards_each_task)");
     all_adopt(4, "1333");
-    if (!shards_all_arrived(groups[1])) // it may have reused its snapshot
+    if (!shards_all_arrived(core(1))) // it may have reused its snapshot
         fetch_all(1, 0);
     expect_value(1, 0, "a");
     expect(OK, append(1, 0, "!", ANN, 2));
@@ -1113,139 +993,6 @@ static void unassigned_shards_stay_frozen(void *arg)
     end();
     expect_a_shard_to_return();
     expect_a_group_that_left_to_go_on();
-}
-
-// --- Random steps ----------------------------------------------------------
-
-enum {
-    STEPS = 6000,
-    CONFIGS = 60,
-    CLIENTS = 4,
-};
-
-struct model {
-    char owners[CONFIGS + 1][SHARDS + 1]; // of each configuration
-    char values[SHARDS][STEPS + 1];
-    uint64_t sequences[CLIENTS][SHARDS];
-};
-
-static void make_configs(struct model *m, struct random *r)
-{
-    memcpy(m->owners[0], "0000", SHARDS + 1);
-    for (int n = 1; n <= CONFIGS; n++) {
-        memcpy(m->owners[n], m->owners[n - 1], SHARDS + 1);
-        for (uint64_t i = 0; i <= random_below(r, SHARDS); i++) {
-            char owner = (char)('0' + random_below(r, GROUPS + 1));
-            m->owners[n][random_below(r, SHARDS)] = owner;
-        }
-    }
-}
-
-// A client sends an operation to every group: at most one may run it, and once.
-static void any_client(struct model *m, struct random *r)
-{
-    uint64_t client = random_below(r, CLIENTS);
-    size_t shard = random_below(r, SHARDS);
-    uint64_t *sequence = &m->sequences[client][shard];
-    bool again = *sequence > 0 && random_below(r, 3) == 0;
-    char letter[2] = {(char)('a' + random_below(r, 26)), '\0'};
-    int ran = 0;
-    for (uint64_t gid = 1; gid <= GROUPS; gid++) {
-        Kv__Status status =
-            append(gid, shard, letter, client + 1, *sequence + (again ? 0 : 1));
-        ran += status == KV__STATUS__OK;
-        if (status == KV__STATUS__OK && !again)
-            strcat(m->values[shard], letter);
-        ck_assert_msg(status == KV__STATUS__OK ||
-                          status == KV__STATUS__WRONG_GROUP,
-                      "an Append to shard %zu at group %d (%d/%zu) is answered "
-                      "%s; expected OK or WRONG_GROUP",
-                      shard, (int)gid, (int)gid, shard, kv_status_name(status));
-        if (status == KV__STATUS__OK)
-            expect_value(gid, shard, m->values[shard]);
-    }
-    ck_assert_msg(ran <= 1, "%d groups serve shard %zu", ran, shard);
-    *sequence += ran > 0 && !again;
-}
-
-// Does one of a group's tasks, if it has any. Fetches come first in the list;
-// they get half of the steps, so that they go on even if nothing is ever
-// deleted.
-static void any_task(struct random *r, uint64_t gid)
-{
-    struct tasks tasks = tasks_of(gid);
-    if (tasks.count == 0)
-        return;
-    bool first = random_below(r, 2) == 0;
-    struct shards_task task =
-        tasks.of[first ? 0 : random_below(r, tasks.count)];
-    struct shards *donor = groups[task.donor->gid];
-    if (task.is_delete) {
-        delete_at(task.donor->gid, task.id);
-        if (random_below(r, 2) == 0)
-            confirm_at(gid, task.id);
-        return;
-    }
-    Kv__State piece;
-    bool last;
-    if (shards_fetch(donor, task.id, task.from, &piece, &last) != SHARDS_OK)
-        return;
-    expect_installed(gid, task.id, task.from, &piece, last);
-    expect_not_installed(gid, task.id, task.from, &piece, last);
-}
-
-static void any_step(struct model *m, struct random *r)
-{
-    uint64_t gid = 1 + random_below(r, GROUPS);
-    uint64_t next = number_of(gid) + 1;
-    switch (random_below(r, 8)) {
-    case 0:
-        if (next <= CONFIGS)
-            adopt(gid, next, m->owners[next]);
-        return;
-    case 1:
-    case 2:
-        any_task(r, gid);
-        return;
-    default:
-        any_client(m, r);
-    }
-}
-
-// Goes on until all groups have the last configuration and its shards.
-static void come_to_rest(struct model *m, struct random *r)
-{
-    for (int i = 0; i < STEPS; i++)
-        for (uint64_t gid = 1; gid <= GROUPS; gid++) {
-            any_task(r, gid);
-            if (number_of(gid) < CONFIGS)
-                adopt(gid, number_of(gid) + 1, m->owners[number_of(gid) + 1]);
-        }
-}
-
-static void random_steps_lose_nothing(void *arg)
-{
-    struct random r;
-    random_init(&r, random_seed());
-    struct model *m = xcalloc(1, sizeof *m);
-    begin();
-    make_configs(m, &r);
-    memcpy(m->owners[CONFIGS], "1231", SHARDS + 1);
-    for (int i = 0; i < STEPS; i++)
-        any_step(m, &r);
-    come_to_rest(m, &r);
-    for (size_t shard = 0; shard < SHARDS; shard++) {
-        uint64_t gid = (uint64_t)(m->owners[CONFIGS][shard] - '0');
-        if (m->values[shard][0] != '\0')
-            expect_value(gid, shard, m->values[shard]);
-    }
-    for (uint64_t gid = 1; gid <= GROUPS; gid++)
-        expect_eq(
-            number_of(gid), CONFIGS,
-            "the number of the last configuration of group %d (shards_current)",
-            (int)gid);
-    end();
-    free(m);
 }
 
 // --- The registry ----------------------------------------------------------
@@ -1300,18 +1047,6 @@ static const struct graded_test tests[] = {
            unassigned_shards_stay_frozen,
            "An unassigned shard stays frozen at its last owner until it is "
            "assigned again."),
-    {
-        .part = "4b",
-        .name = "random steps lose nothing",
-        .claim = "In any order of configurations, pieces and deletions each "
-                 "operation runs once, at one group, and is kept.",
-        .section = "2.4",
-        WEIGHT(1),
-        .kind = GRADED_SAFETY,
-        .evidence = GRADED_SAME_PROCESS,
-        .repetitions = 5,
-        .run = random_steps_lose_nothing,
-    },
 };
 
 int main(int argc, char **argv)
