@@ -92,7 +92,7 @@ static struct rpc_answer answer_query(int64_t deadline_ms)
     if (coming_count > 0) {
         config_free(newest);
         newest = coming[0];
-        memmove(coming, coming + 1, --coming_count * sizeof *coming);
+        memmove(coming, coming + 1, --coming_count * sizeof(Shard__Config *));
     }
     if (newest == NULL)
         return time_out(deadline_ms);

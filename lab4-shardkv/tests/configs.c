@@ -39,7 +39,7 @@ Shard__Config *configs_make(uint64_t number, const uint64_t *owners,
     Shard__Config *config = config_new(shards);
     config->number = number;
     memcpy(config->owners, owners, shards * sizeof *owners);
-    config->groups = xcalloc(group_count + 1, sizeof *config->groups);
+    config->groups = xcalloc(group_count + 1, sizeof(Shard__Group *));
     for (size_t i = 0; i < group_count; i++) {
         bool has_shard = false;
         for (size_t s = 0; s < shards && !has_shard; s++)

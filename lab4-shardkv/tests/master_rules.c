@@ -83,7 +83,7 @@ static const Shard__Config *newest_seen(void)
 static void note_config(const Shard__Config *config)
 {
     seen.configs =
-        xrealloc(seen.configs, (seen.count + 1) * sizeof *seen.configs);
+        xrealloc(seen.configs, (seen.count + 1) * sizeof(Shard__Config *));
     seen.configs[seen.count++] = config_copy(config);
 }
 

@@ -86,7 +86,8 @@ static void name_group(Shard__MasterOperation *op, uint64_t gid, size_t servers)
 {
     char prefix[16];
     snprintf(prefix, sizeof prefix, "g%u-", (unsigned)(gid % 10007));
-    op->groups = xrealloc(op->groups, (op->n_groups + 1) * sizeof *op->groups);
+    op->groups =
+        xrealloc(op->groups, (op->n_groups + 1) * sizeof(Shard__Group *));
     op->groups[op->n_groups++] = configs_make_group(gid, prefix, servers);
 }
 

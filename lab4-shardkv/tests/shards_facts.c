@@ -130,7 +130,8 @@ static void note_gain(struct judged_shards *g, size_t shard)
 
 void facts_note_adoption(struct judged_shards *g, const Shard__Config *next)
 {
-    g->configs = xrealloc(g->configs, (g->number + 1) * sizeof *g->configs);
+    g->configs =
+        xrealloc(g->configs, (g->number + 1) * sizeof(Shard__Config *));
     g->configs[g->number++] = config_copy(next);
     if (g->held == NULL) {
         g->count = next->n_owners;
