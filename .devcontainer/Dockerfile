@@ -4,9 +4,11 @@
 #     docker run --rm -it --init -v "$PWD:/course" course make test
 #
 # Editors that know dev containers read devcontainer.json. The same steps as on
-# any Debian 12: git, make, and what grading/make/deps.list names. MARK=staff
+# any Debian: git, make, and what grading/make/deps.list names. MARK=staff
 # installs what grading needs as well; `make test-samples` would do it later.
-FROM debian:12
+#
+# Not Debian 12: on arm64, as on a Mac, its sanitizer is too slow to look for leaks.
+FROM debian:13
 
 ARG MARK=student
 RUN apt-get update && \

@@ -28,15 +28,17 @@ def run(
         for directory in place, check.course.place:
             disk_space.expect(directory)
         failure = runs.unrun(findings.NOT_COMPILING, str(error))
-    return None if failure is None else cannot_judge(check, failure)
+    return None if failure is None else cannot_judge(check, box, failure)
 
 
-def cannot_judge(check: sim_checks.Check, failure: Record) -> Record:
+def cannot_judge(check: sim_checks.Check, box: Sandbox, failure: Record) -> Record:
     """Returns the record that replaces a submission's if the reference has failed."""
     lab = check.course.lab
     is_killed = failure["finding"] == findings.KILLED
     why = failure["message"] or lab.prices.text(failure["finding"])
     title = f"{failure['world']}: " if "world" in failure else ""
+    if not is_killed and (obstacle := check.obstacle(box)):
+        title, why = "", obstacle
     return runs.unrun(
         findings.KILLED if is_killed else findings.REFERENCE_FAILS,
         f"--{check.name} cannot judge on {os.uname().nodename}, where "

@@ -33,6 +33,7 @@ def reuse_judges(course: trees.Course, tree: str) -> None:
 class ReleasedMemory(memory_check.Memory):
     programs = objects = OUT
     settings = {"ASAN_OPTIONS": memory_check.ASAN_OPTIONS}
+    sanitizers = "-fsanitize=address"
     command = "make asan"
 
     def goals(self) -> list[str]:

@@ -139,8 +139,8 @@ static bool is_worth_shrinking(const struct exploration *e)
 static void explore(struct exploration *e)
 {
     enum finding finding = trial_try(try_all, e);
-    // A try that was complete can still fail by a leak. The test's own
-    // sequences will show that.
+    // With `make asan`, a try that was complete can still fail by a leak. The
+    // test's own sequences will show that.
     e->finding = e->has_tried_all ? FINDING_PASSED : finding;
     sequence_copy(&e->best, &e->played);
     if (!is_worth_shrinking(e))

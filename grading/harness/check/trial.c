@@ -48,6 +48,7 @@ struct page {
     double limit_s;
     int own_fds[2];
     bool late;             // it has ended itself
+    bool may_leak;         // see struct trial_options
     bool searches;         // its children run a small world
     bool checks_answers;   // between unit_answers_begin and unit_answers_end
     enum cause cause;      // of a check that fails
@@ -315,7 +316,7 @@ static void leave_test(void)
     if (getpid() != page->child)
         return;
     page->finished = page->child;
-    if (page->unsolved[0] == '\0')
+    if (page->unsolved[0] == '\0' && !page->may_leak)
         crash_check_leaks();
 }
 
@@ -572,6 +573,7 @@ void trial_run(const struct graded_test *test, const struct trial_options *o,
     page->parent = getpid();
     page->cause = CAUSE_CHECK;
     page->limit_s = o->limit_s;
+    page->may_leak = o->may_leak;
     page->scenario.observes = o->observes;
     memcpy(page->own_fds, o->own_fds, sizeof page->own_fds);
     current = test;
@@ -606,8 +608,10 @@ enum finding trial_try(void (*body)(void *arg), void *arg)
     test.test = NULL;
     test.run = body;
     test.arg = arg;
-    const struct trial_options options = {
-        .suite = "try", .fork = true, .limit_s = page->limit_s};
+    const struct trial_options options = {.suite = "try",
+                                          .fork = true,
+                                          .limit_s = page->limit_s,
+                                          .may_leak = true};
     struct trial t;
     trial_run(&test, &options, &t);
     trial_release(&t);

@@ -48,6 +48,7 @@ struct trial_options {
     int grace_ms;   // for processes that the test killed and did not wait for
     bool keep;      // leave what runs as it is if the test fails
     bool observes;  // for unit_observes; what the test prints is discarded
+    bool may_leak;  // no leak check follows the test
     int own_fds[2]; // closed in the test's process: what is written there is a
                     // result; 0 or -1: there is none
 };
@@ -64,6 +65,7 @@ void trial_add_changes(const struct graded_test *test,
 
 // In a test's process, or in one that it has forked: runs `body` in a new
 // process, with the limits of the running test. Returns how that has ended.
+// There is no leak check, which would cost more than most tries.
 enum finding trial_try(void (*body)(void *arg), void *arg);
 
 // In the test's process: from now on, the test may use this much processor time

@@ -357,6 +357,19 @@ static bool print_result(struct run *run, FILE *file)
     return fclose(file) == 0;
 }
 
+// The empty draft shows run-tests that the program has come as far as its
+// tests.
+static void begin_result(const struct run *run)
+{
+    if (run->result == NULL || run->result_fd >= 0)
+        return;
+    char *draft = xasprintf("%s" UNIT_DRAFT, run->result);
+    FILE *file = fopen(draft, "we");
+    if (file != NULL)
+        fclose(file);
+    free(draft);
+}
+
 // False if it cannot be written. A process that waits for the file sees it
 // whole.
 static bool write_result(struct run *run)
@@ -365,7 +378,7 @@ static bool write_result(struct run *run)
         return true;
     if (run->result_fd >= 0)
         return print_result(run, fdopen(run->result_fd, "w"));
-    char *draft = xasprintf("%s.draft", run->result);
+    char *draft = xasprintf("%s" UNIT_DRAFT, run->result);
     bool ok = print_result(run, fopen(draft, "we")) &&
               rename(draft, run->result) == 0;
     free(draft);
@@ -630,6 +643,7 @@ static int run_program(struct run *run)
         return write_list(run);
     if (run->one != NULL && !parse_one(run))
         return 2;
+    begin_result(run);
     void (*tests)(struct run * run) = run->one != NULL ? run_one : run_picked;
     if (run->result != NULL) // who reads it has made a folder
         tests(run);

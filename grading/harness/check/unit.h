@@ -48,7 +48,8 @@
 //                   is not implemented, if any ("II job_request"); then a row
 //                   (row.h) for each test. A file, or fd:N for an open
 //                   descriptor: programs that a test starts can neither write
-//                   to it nor read the memory of the process that does
+//                   to it nor read the memory of the process that does. While
+//                   tests run, the file's name ends in UNIT_DRAFT
 //   UNIT_SCREEN="ROWS COLUMNS FILE"  a failure is shortened to fit a terminal;
 //                   FILE is where standard output goes
 //   UNIT_UNDER=1    the program runs under a tool such as valgrind
@@ -61,6 +62,8 @@
 
 #include <check.h>
 #include <stddef.h>
+
+#define UNIT_DRAFT ".draft"
 
 enum {
     UNIT_LIMIT_S = 10, // for tests that name no limit

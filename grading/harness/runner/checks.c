@@ -17,7 +17,8 @@
 //
 //     UNCHECKED -> RUNNING -> NEEDS_REPORT -> RUNNING -> SETTLED
 //
-// If the first job finds nothing, the check ends in CLEAN instead.
+// If the first job finds nothing, the check ends in CLEAN instead. If the
+// machine spoils that job, the check goes back to UNCHECKED, a few times.
 //
 // One bug usually shows up in many tests, so part_findings.c keeps only one
 // finding of each kind for each part of the lab. No job is started for a
@@ -50,14 +51,25 @@ enum {
 // --- The sanitizers' settings ------------------------------------------------
 
 // The options of every run in the checked build. Signals are left to the
-// harness's own handler, which explains a crash better.
+// harness's own handler, which explains a crash better. The sanitizer need not
+// be the first library, since try-sanitizer has seen that it guards the heap.
 #define COMMON_OPTIONS                                                         \
     "ASAN_OPTIONS=handle_segv=0:handle_sigbus=0:handle_sigfpe=0:"              \
     "handle_sigill=0:exitcode=99:allocator_may_return_null=1:"                 \
-    "hard_rss_limit_mb=4096:malloc_fill_byte=254:print_legend=0:"
+    "hard_rss_limit_mb=4096:malloc_fill_byte=254:print_legend=0:"              \
+    "verify_asan_link_order=0:"
+
+// A preloaded library could replace the sanitizer's malloc, and LSAN_OPTIONS
+// would override ASAN_OPTIONS.
+static void clear_users_settings(struct job *job)
+{
+    job_set(job, xstrdup("LD_PRELOAD="));
+    job_set(job, xstrdup("LSAN_OPTIONS="));
+}
 
 void checks_set_graded_options(struct job *job)
 {
+    clear_users_settings(job);
     job_set(job, xstrdup(COMMON_OPTIONS "detect_leaks=0:symbolize=0:"
                                         "detect_stack_use_after_return=0:"
                                         "malloc_context_size=0"));
@@ -81,11 +93,14 @@ static const char *stack_options(const struct job *job)
 
 // Sets the sanitizer options of `make test`, which finds more than grading
 // does: undefined behavior, use after return, and with `finds_leaks`, leaks.
+// With clang, addr2line stands in if llvm-symbolizer is not installed.
 static void set_memory_options(struct job *job, bool finds_leaks)
 {
+    clear_users_settings(job);
     job_set(job, xasprintf(COMMON_OPTIONS "detect_stack_use_after_return=1:"
                                           "max_uar_stack_size_log=16:"
                                           "leak_check_at_exit=0:"
+                                          "allow_addr2line=1:"
                                           "detect_leaks=%d:%s",
                            finds_leaks, stack_options(job)));
     job_set(job, xstrdup("UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1"));
@@ -114,9 +129,10 @@ static bool is_too_slow_to_check(const struct run *run, const struct test *test)
 // (to_do).
 static bool can_check_memory(const struct run *run, const struct test *test)
 {
-    return run->checked != NULL && test != NULL &&
-           test->world != TEST_REAL_TIME && test->about.faults == 0 &&
-           test->to_do == NULL && test->memory == MEMORY_UNCHECKED &&
+    return run->checked != NULL && run->unchecked.memory == NULL &&
+           test != NULL && test->world != TEST_REAL_TIME &&
+           test->about.faults == 0 && test->to_do == NULL &&
+           test->memory == MEMORY_UNCHECKED &&
            !is_too_slow_to_check(run, test) &&
            part_findings_would_keep(run, test, run->seed, KIND_MEMORY);
 }
@@ -205,6 +221,19 @@ static char *checked_program(const struct run *run, const char *program)
     return xasprintf("%s/%s", run->checked, rest);
 }
 
+// Returns whether a test's memory check also looks for leaks. A leak may
+// explain a failure, so a failed test gets even a leak check that is slow.
+static bool needs_leak_check(const struct run *run, const struct test *test,
+                             uint64_t seed)
+{
+    if (test->memory == MEMORY_NEEDS_REPORT)
+        return test->memory_finding == FINDING_LEAK;
+    if (test->failed > 0)
+        return true;
+    return run->unchecked.leaks == NULL &&
+           part_findings_would_keep(run, test, seed, KIND_LEAK);
+}
+
 // Returns the next job of the test's memory check. A failed test runs with the
 // seed of its failure. Sanitizers slow it down, so its time limits are
 // RULE_SLOWER times as long.
@@ -216,12 +245,11 @@ static struct job *new_memory_job(struct run *run, struct test *test)
         test_job_new(run, test, 1, seed, run->time_scale * RULE_SLOWER);
     job->purpose = is_report ? PURPOSE_REPORT : PURPOSE_MEMORY;
     job->program = job->own_program = checked_program(run, test->program);
-    bool finds_leaks = is_report || test->failed > 0 ||
-                       part_findings_would_keep(run, test, seed, KIND_LEAK);
-    set_memory_options(job, finds_leaks);
+    set_memory_options(job, needs_leak_check(run, test, seed));
     if (!is_report) // only the report saves the files of its failure
         job_set(job, xstrdup("UNIT_FAILED="));
-    if (!is_report && test->failed > 0 && test->world == TEST_SIMULATED)
+    if (test->memory_tries++ == 0 && test->failed > 0 &&
+        test->world == TEST_SIMULATED)
         run->failures_checked++;
     test->memory = MEMORY_RUNNING;
     return job;
@@ -300,10 +328,14 @@ static struct test *read_memory_run(struct run *run, const struct job *job,
     }
     if (job->start_err == ERR_NOT_FOUND) // the program has no checked form
         return NULL;
-    if (finding != FINDING_PASSED && !proves_bug(finding)) {
+    bool is_of_machine = finding_whose(finding) == WHOSE_MACHINE;
+    if (is_of_machine && test->memory_tries < RULE_TRIES) {
+        test->memory = MEMORY_UNCHECKED;
+    } else if (finding != FINDING_PASSED && !proves_bug(finding)) {
         // If the test otherwise passes, the checked build itself is at fault.
-        run->sanitizer_fails |=
-            finding != FINDING_UNWRITTEN && test->failed == 0;
+        if (is_of_machine ||
+            (finding != FINDING_UNWRITTEN && test->failed == 0))
+            judge_unchecked(run, job, finding);
     } else if (!is_memory_finding(test, finding)) {
         test->memory = MEMORY_CLEAN;
     } else if (part_findings_would_keep(run, test, job->seed,

@@ -15,7 +15,7 @@
 // These runs do not count as tests, and print nothing unless they find
 // something. Such a *finding* is shown like a failed test (part_findings.h).
 // Leaks and locks taken in opposite orders are only *warnings*: they are shown,
-// but fail nothing.
+// but fail nothing. If the memory check cannot run, unchecked.h says why.
 //
 // test_jobs.c gets each extra run from checks_next as a *job*, a process to
 // start, and passes every finished job to checks_take. `run` is the runner's

@@ -203,7 +203,8 @@ int grade_run(struct run *run)
     show_scale(run);
     run_graded(run);
     for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
-        if (checks[i].step != STEP_MEMORY || !run->sanitizer_fails)
+        if (checks[i].step != STEP_MEMORY ||
+            !unchecked_has_memory(&run->unchecked))
             run_check(run, &checks[i]);
     int status = process_interrupted() == 0 ? receipt_print(run) : 1;
     probes_release(&probes);

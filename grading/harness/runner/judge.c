@@ -11,7 +11,10 @@
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
+#include "grading/harness/check/unit.h"
 #include "grading/harness/runner/points.h"
+
+enum { EXPLANATION_BYTES = 120 }; // of the line that a job has printed
 
 static bool picky(void)
 {
@@ -88,12 +91,44 @@ static char *describe(const struct job *job)
                      strsignal(job->end.signal));
 }
 
+// Returns how a job has ended, with the first line that it has printed, such as
+// "ended with status 1: out of memory". The caller frees it.
+static char *explain_end(const struct job *job)
+{
+    char line[EXPLANATION_BYTES];
+    FILE *output = fopen(job->output, "re");
+    // A sanitizer begins its lines with "==PID==", and its reports with a rule.
+    bool has_line = output != NULL && fscanf(output, "%*[=0-9 \n]") != EOF &&
+                    fgets(line, sizeof line, output) != NULL;
+    if (output != NULL)
+        fclose(output);
+    char *end = describe(job);
+    if (!has_line)
+        return end;
+    char *text = xasprintf("%s: %.*s", end, (int)strcspn(line, "\n"), line);
+    free(end);
+    return text;
+}
+
+// A test program creates its result, or a draft of it, before it runs any code
+// of the student (check/unit.h). The program has already listed its tests, so
+// if it now dies earlier than that, the machine is at fault.
+static bool has_died_before_test(const struct job *job)
+{
+    char *draft = xasprintf("%s" UNIT_DRAFT, job->result);
+    bool has_begun = access(job->result, F_OK) == 0 || access(draft, F_OK) == 0;
+    free(draft);
+    return job->test != NULL && job->start_err == ERR_OK && !has_begun;
+}
+
 // What is wrong with a job that reported `r` (NULL: nothing); owned, or NULL.
 static char *complaint_about(const struct job *job, const struct result *r)
 {
     bool clean = job->end.exited && job->end.code == 0;
     if (r != NULL && (clean || r->failed > 0 || job->running))
         return NULL;
+    if (has_died_before_test(job))
+        return explain_end(job);
     char *end = describe(job);
     char *complaint = job->start_err != ERR_OK
                           ? xstrdup(end)
@@ -114,17 +149,20 @@ static enum finding finding_of_end(const struct job *job)
                          : finding_of_signal(job->end.signal) == FINDING_KILLED;
     if (is_killed)
         return FINDING_KILLED;
-    return scratch_is_full(job->folder) ? FINDING_DISK_FULL : FINDING_NO_RESULT;
+    if (scratch_is_full(job->folder))
+        return FINDING_DISK_FULL;
+    return has_died_before_test(job) ? FINDING_EXHAUSTED : FINDING_NO_RESULT;
+}
+
+void judge_unchecked(struct run *run, const struct job *job,
+                     enum finding finding)
+{
+    char *end = explain_end(job);
+    unchecked_note_job(&run->unchecked, finding, job->program, end);
+    free(end);
 }
 
 // --- programs ---
-
-static bool is_sanitized(const struct run *run, const char *program)
-{
-    size_t size = run->sanitized != NULL ? strlen(run->sanitized) : 0;
-    return size > 0 && strncmp(program, run->sanitized, size) == 0 &&
-           program[size] == '/';
-}
 
 static void add_test(struct run *run, const struct job *job,
                      const struct listing *about)
@@ -132,7 +170,7 @@ static void add_test(struct run *run, const struct job *job,
     struct test *test = xcalloc(1, sizeof *test);
     *test = (struct test){.about = *about,
                           .program = job->program,
-                          .is_sanitized = is_sanitized(run, job->program)};
+                          .is_sanitized = run_is_sanitized(run, job->program)};
     if (test->is_sanitized)
         test->about.weight = test->about.hundredths = 0;
     run_add_test(run, test);
@@ -177,8 +215,8 @@ bool judge_listing(struct run *run, const struct job *job, char **complaint)
     bool clean = job->end.exited && job->end.code == 0;
     bool listed = clean && access(job->list, F_OK) == 0;
     *complaint = NULL;
-    if (!listed && is_sanitized(run, job->program)) {
-        run->sanitizer_fails = true;
+    if (!listed && run_is_sanitized(run, job->program)) {
+        judge_unchecked(run, job, FINDING_EXHAUSTED);
         return false;
     }
     *complaint = listed ? read_list(run, job) : judge_whole(run, job);
@@ -287,9 +325,9 @@ static enum finding read_end(struct run *run, const struct job *job,
         *complaint =
             xasprintf("reported %d tests for one", r->passed + r->failed);
     write_row(run, job, r->row, *complaint);
-    unlink(job->result);
     if (*complaint != NULL)
         return finding_of_end(job);
+    unlink(job->result);
     if (r->to_do != NULL && job->test->to_do == NULL)
         job->test->to_do = xstrdup(r->to_do);
     if (r->failed == 0)

@@ -29,6 +29,11 @@ enum finding judge_seeds(const struct job *job, uint64_t *seed, char **message);
 // Reads a run's finding, and what the race check has noted, without any effect.
 enum finding judge_peek(const struct job *job, enum finding *noted);
 
+// Records that a job of the checked build has ended in `finding`, and so has
+// checked nothing. The job's output must still exist.
+void judge_unchecked(struct run *run, const struct job *job,
+                     enum finding finding);
+
 // Has it reported a failure already?
 bool judge_sees_failure(const struct job *job);
 

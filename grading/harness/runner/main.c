@@ -225,6 +225,7 @@ static void release(struct run *run)
     free(run->built);
     free(run->tally.first_row);
     build_release(&run->build);
+    unchecked_release(&run->unchecked);
     if (run->rows == NULL)
         return;
     if (ferror(run->rows))
@@ -495,6 +496,10 @@ static void read_settings(struct run *run, bool foreground)
         run->parallel = 1;
         run->checked = NULL;
     }
+    if (run->checked != NULL)
+        unchecked_read(&run->unchecked, run->checked);
+    else if (run->sanitized != NULL)
+        unchecked_read(&run->unchecked, run->sanitized);
     run->holds_failures =
         show_is_quiet() && !run->keep && run->sanitized == NULL;
     run->has_all = run->has_all && setting("T") == NULL;
@@ -585,6 +590,7 @@ static void explain_part(struct run *run)
     all.built_count = 0;
     all.build = (struct build){0};
     all.early = (struct early){0};
+    all.unchecked = (struct unchecked){0};
     test_jobs_list(&all, 1);
     run->jobs_made = all.jobs_made;
     if (all.test_count > 0 && !has_part(&all, all.test_count, part)) {

@@ -43,12 +43,13 @@ static void print_command(const struct run *run, const struct test *test)
 }
 
 // Prints the start of the failure's message, but only for the findings whose
-// messages point to lines of the student's code.
+// messages point to lines of the student's code, or say what the machine lacks.
 static void print_message(const struct test *test)
 {
     const char *line = test->message;
     if (test->priced != FINDING_NOT_SIMULATED &&
-        test->priced != FINDING_DATA_RACE && test->priced != FINDING_DEADLOCK)
+        test->priced != FINDING_DATA_RACE && test->priced != FINDING_DEADLOCK &&
+        test->priced != FINDING_EXHAUSTED)
         return;
     for (int i = 0; i < MESSAGE_LINES_MAX && *line != '\0'; i++) {
         int size = (int)strcspn(line, "\n");
@@ -150,7 +151,8 @@ static bool report_part(const struct run *run, const char *part)
     print_cause(run, "cap", points.capped_by);
     print_cause(run, "open", points.withheld_by);
     // If the sanitizers could not run, the memory check is still missing.
-    bool is_final = points.withheld_by == NULL && !run->sanitizer_fails;
+    bool is_final =
+        points.withheld_by == NULL && !unchecked_has_memory(&run->unchecked);
     if (run->rows != NULL) {
         fputs("{\"part\": ", run->rows);
         json_put(run->rows, slice_text(part));
@@ -235,10 +237,10 @@ int receipt_print(const struct run *run)
     for (size_t i = 0; i < run->test_count; i++)
         if (is_first_of_part(run, i))
             print_left_out(run, run->tests[i]->about.part);
-    if (run->sanitizer_fails)
-        printf(
-            "not checked: memory errors, since AddressSanitizer cannot start "
-            "here (is `ulimit -v` set?)\n");
+    unchecked_print_memory(&run->unchecked);
+    if (unchecked_has_memory(&run->unchecked))
+        printf("these points are not final: the grader looks for memory errors "
+               "too\n");
     print_advice(run);
     return is_full ? 0 : 1;
 }

@@ -6,6 +6,7 @@
 #include "grading/harness/runner/run.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/runtime/alloc.h"
 
@@ -24,6 +25,13 @@ bool run_is_listing(const struct run *run)
         if (run->jobs[i]->test == NULL)
             return true;
     return false;
+}
+
+bool run_is_sanitized(const struct run *run, const char *program)
+{
+    size_t size = run->sanitized != NULL ? strlen(run->sanitized) : 0;
+    return size > 0 && strncmp(program, run->sanitized, size) == 0 &&
+           program[size] == '/';
 }
 
 size_t run_count_failures(const struct run *run)

@@ -13,6 +13,7 @@
 //   gdb.c, saved.c, foreground.c                  one test, in the terminal
 //   early.c, show.c, sum.c, tally.c, receipt.c    what people see
 //   pool.c, judge.c, order.c, points.c            processes, verdicts, order
+//   unchecked.c                                   what a check has left out
 #ifndef GRADING_RUNNER_RUN_H
 #define GRADING_RUNNER_RUN_H
 
@@ -30,6 +31,7 @@
 #include "grading/harness/runner/seed_jobs.h"
 #include "grading/harness/runner/seed_targets.h"
 #include "grading/harness/runner/tally.h"
+#include "grading/harness/runner/unchecked.h"
 
 enum {
     UNDER_MAX = 16,    // words of the command that programs run under
@@ -71,6 +73,7 @@ struct test {
     enum memory_state memory;
     enum finding memory_finding; // that awaits its report
     char *memory_output;         // owned; of the run that has made it
+    int memory_tries;            // the jobs of its memory check
     int seeds_started;           // of its published ones
     const struct test *found_in; // it only stands for a finding in that test
     int found_kind;
@@ -131,9 +134,9 @@ struct run {
     size_t built_count;
     const char *sanitized; // --points: the directory of sanitized programs
     const char *checked;   // --check: the same, for `make test`
-    bool sanitizer_fails;  // one of these could not start, or gave no result
     int failures_checked;  // failed tests that have run there
     struct probes *probes; // --points
+    struct unchecked unchecked;
     struct early early;
     struct seed_jobs sim;
     struct tally tally; // of seeds
@@ -157,6 +160,8 @@ void run_add_test(struct run *run, struct test *test); // owned from now on
 
 // Whether a program is being asked for its tests.
 bool run_is_listing(const struct run *run);
+// Whether a program is below the directory of --points.
+bool run_is_sanitized(const struct run *run, const char *program);
 size_t run_count_failures(const struct run *run);
 
 // Whether all its repetitions have ended.

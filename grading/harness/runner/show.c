@@ -436,10 +436,8 @@ static void print_details(const struct run *run)
                run->checked != NULL ? "" : "memory errors, ",
                run->checked != NULL && has_simulated(run) ? "most " : "",
                has_doubted_failure(run) ? ", repeats of failures" : "");
-    if (run->checked != NULL && run->sanitizer_fails)
-        printf(
-            "not checked: some memory errors, since AddressSanitizer gave no "
-            "result here\n");
+    unchecked_print_memory(&run->unchecked);
+    unchecked_print_leaks(&run->unchecked);
     if (isatty(STDOUT_FILENO))
         show_next(run, order_next_step(run));
     if (run->passed + run->failed == 0) {
@@ -487,10 +485,12 @@ void show_sum(const struct run *run)
     const struct test *next = order_next_step(run);
     bool follows_failure =
         run->holds_failures && next != NULL && test_has_failed(next);
-    if (follows_failure)
+    if (follows_failure) {
         sum_below_failure(stdout, run);
-    else
+        unchecked_print_memory(&run->unchecked);
+    } else {
         print_details(run);
+    }
     print_count(run);
     if (run->holds_failures &&
         run_count_failures(run) + (size_t)run->not_run > 1)

@@ -28,6 +28,7 @@
 
 #include "common/runtime/clock.h"
 #include "common/runtime/json.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/runner/tests/call.h"
@@ -185,14 +186,73 @@ START_TEST(generated_faults_get_a_few_published_seeds)
 }
 END_TEST
 
-// If a program of the build with sanitizers cannot run, the runner says so, but
-// fails no test.
-START_TEST(a_broken_checked_build_is_no_verdict)
+// Writes a program that stands for the checked core_test. In its first `deaths`
+// starts, it dies as a sanitizer does that cannot map its memory.
+static void write_dying_program(int deaths)
 {
     ck_assert_int_eq(mkdir(tmp_path("broken"), 0777), 0);
-    write_program("broken/core_test", "exit 1");
+    write_program("broken/core_test",
+                  unit_text("for n in $(seq %d); do\n"
+                            "    mkdir death$n 2>/dev/null || continue\n"
+                            "    echo '==71==ERROR: no room' && exit 1\n"
+                            "done\n"
+                            "exec ./checked/core_test",
+                            deaths));
+}
+
+// If a program of the build with sanitizers cannot run, the runner says so,
+// with the program's own message, but fails no test.
+START_TEST(a_broken_checked_build_is_no_verdict)
+{
+    write_dying_program(100);
     fake_lab_expect("\"$RUN\" --check ./broken " PROGRAMS, 0);
     assert_said(read_file("output"), "not checked: some memory errors");
+    assert_said(read_file("output"), "ended with status 1: ERROR: no room\n");
+}
+END_TEST
+
+START_TEST(a_check_that_dies_before_its_test_is_tried_again)
+{
+    write_dying_program(2);
+    fake_lab_expect("MISUSES='checked core: one' PART=a "
+                    "\"$RUN\" --check ./broken ./core_test",
+                    1);
+    assert_said(read_file("output"), "the mistake in checked core: one");
+    assert_not_said(read_file("output"), "some memory errors");
+}
+END_TEST
+
+// The program lists its tests, and dies in each later start. That is the
+// student's fault only if it has begun its result, and so may have run a test.
+START_TEST(a_death_before_the_test_is_the_machines_fault)
+{
+    write_program("dies", "[ -z \"$UNIT_LIST\" ] || exec ./core_test\n"
+                          "kill -SEGV $$");
+    fake_lab_expect("PART=a \"$RUN\" -o rows ./dies", 1);
+    assert_said(read_file("rows"), "\"finding\": \"exhausted\"");
+
+    write_program("dies", "[ -z \"$UNIT_LIST\" ] || exec ./core_test\n"
+                          "HELD='core: one' ./core_test &\n"
+                          "until [ -s started ]; do sleep 0.01; done\n"
+                          "kill -SEGV $$");
+    fake_lab_expect("PART=a \"$RUN\" -o rows ./dies", 1);
+    assert_said(read_file("rows"), "\"finding\": \"no_result\"");
+}
+END_TEST
+
+// Make has found that the sanitizer does not work. The other extra runs remain,
+// and a terminal gets the reason even below a failure.
+START_TEST(a_missing_sanitizer_is_named_and_stops_nothing_else)
+{
+    ck_assert_int_eq(mkdir(tmp_path("checked"), 0777), 0);
+    append_line(tmp_path("checked/no-memory-check"), "the reason");
+    fake_lab_expect("CROWD_IS_GENERATED=1 " RUN_WITH_CHECKS, 0);
+    assert_said(read_file("output"), "\nthe reason\n9 passed, 0 failed\n");
+    assert_not_said(read_file("started"), "checked ");
+    ck_assert_int_eq(count_of(read_file("started"), "nodes sim: crowd"),
+                     1 + 10);
+    expect_on_terminal("FAILS='core: one' " RUN_WITH_CHECKS, 1);
+    assert_said(terminal_output(), "the reason");
 }
 END_TEST
 
@@ -224,6 +284,12 @@ int main(int argc, char **argv)
          generated_faults_get_a_few_published_seeds, 0},
         {"runner", "a checked build that cannot start fails no test",
          a_broken_checked_build_is_no_verdict, 0},
+        {"runner", "a check that dies before its test is tried again",
+         a_check_that_dies_before_its_test_is_tried_again, 0},
+        {"runner", "a death before the test is the machine's fault",
+         a_death_before_the_test_is_the_machines_fault, 0},
+        {"runner", "a missing sanitizer is named, and stops nothing else",
+         a_missing_sanitizer_is_named_and_stops_nothing_else, 0},
     };
     return unit_main(argc, argv, "checks", tests,
                      sizeof tests / sizeof tests[0]);
