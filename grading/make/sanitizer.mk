@@ -32,8 +32,9 @@ override export ASAN_OPTIONS = $(PORTABLE_OPTIONS):$(USERS_OPTIONS)$(LEAK_OPTION
 
 # The trial comes before the build, which would end in a linker's error after a minute.
 ifneq ($(filter test gdb trace sim hunt search show steer replay regressions,$(COMMANDS)),)
+.PHONY: $(OUT)/try-sanitizer
 $(OUT)/flags: | $(OUT)/try-sanitizer
-$(OUT)/try-sanitizer: FORCE | $(READY)
+$(OUT)/try-sanitizer: | $(READY)
 	@$(TRY_SANITIZER) || { cat $(@D)/no-memory-check >&2; exit 2; }
 	@[ ! -e $(@D)/no-leak-check ] || cat $(@D)/no-leak-check
 endif
