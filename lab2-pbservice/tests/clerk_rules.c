@@ -133,9 +133,9 @@ static void check_call(int64_t timeout_at_ms)
                 over_ms);
 }
 
-void note_clerk_pause(void)
+void note_clerk_pause(int64_t timeout_ms)
 {
-    unit_call("  it pauses");
+    unit_call("  it pauses for %" PRId64 " ms", timeout_ms);
 }
 
 // --- Questions to the view service -------------------------------------------

@@ -29,6 +29,6 @@ void note_clerk_view(const struct view *reply);
 void note_clerk_answer(enum rpc_outcome outcome, const Kv__Answer *reply);
 
 // The clerk has slept.
-void note_clerk_pause(void);
+void note_clerk_pause(int64_t timeout_ms);
 
 #endif

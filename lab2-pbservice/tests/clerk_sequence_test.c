@@ -1,17 +1,13 @@
 // Generated sequences of operations, and of the answers that a clerk gets.
 // clerk_rules.c judges each of the clerk's calls.
-//
-// This program has its own clock and its own rpc_call, which the linker prefers
-// to those of the libraries. So nothing waits, and no message is sent.
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "common/rpc/node.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "grading/harness/check/mock_network.h"
 #include "grading/harness/check/scenario.h"
 #include "grading/harness/check/sequence.h"
 #include "lab2-pbservice/tests/clerk_rules.h"
@@ -41,7 +37,6 @@ struct plan {
 };
 
 static struct node *node;
-static int64_t now_ms = INT64_C(1) << 40;
 static struct world {
     struct plan tries, questions;
     uint64_t view;      // its primary is s1, s2 or s3 in turn
@@ -55,12 +50,12 @@ static struct world {
 
 static enum fate next_fate(struct plan *plan, int64_t deadline_ms)
 {
-    if (now_ms >= deadline_ms || node_is_cancelled(node))
+    if (clock_now_ms() >= deadline_ms || node_is_cancelled(node))
         return REFUSED;
     enum fate fate =
         plan->used < plan->count ? plan->fates[plan->used++] : plan->afterward;
     if (fate == LOST)
-        now_ms = deadline_ms;
+        mock_network_time_out(deadline_ms);
     if (fate == STOPPED)
         node_cancel(node);
     return fate;
@@ -122,99 +117,27 @@ static void answer_try(const char *to, const Kv__Operation *op,
     }
 }
 
-enum rpc_outcome rpc_call(struct node *n, const char *to,
-                          const struct rpc_method *method,
-                          const ProtobufCMessage *request, int64_t deadline_ms,
-                          struct rpc_answer *answer)
+static struct rpc_answer answer_call(const char *to,
+                                     const ProtobufCMessage *request,
+                                     int64_t deadline_ms)
 {
-    *answer = (struct rpc_answer){.outcome = RPC_REFUSED};
+    struct rpc_answer answer = {.outcome = RPC_REFUSED};
     if (!world.is_running) // the clerk closes its session
-        return answer->outcome;
+        return answer;
     if (request->descriptor == &kv__operation__descriptor)
-        answer_try(to, (const Kv__Operation *)request, deadline_ms, answer);
+        answer_try(to, (const Kv__Operation *)request, deadline_ms, &answer);
     else if (request->descriptor == &pb__get_view_request__descriptor)
-        answer_question(deadline_ms, answer);
-    return answer->outcome;
+        answer_question(deadline_ms, &answer);
+    return answer;
 }
 
-// A clerk that used the library's version of one of these would not link.
-
-size_t rpc_gather(struct node *n, const char *const *to, size_t count,
-                  const struct rpc_method *method,
-                  const ProtobufCMessage *request, int64_t deadline_ms,
-                  bool (*each)(void *arg, size_t i, struct rpc_answer *answer),
-                  void *arg)
+static bool is_running(void)
 {
-    size_t done = 0;
-    for (bool goes_on = true; goes_on && done < count; done++) {
-        struct rpc_answer answer;
-        rpc_call(n, to[done], method, request, deadline_ms, &answer);
-        goes_on = each(arg, done, &answer);
-        rpc_answer_release(&answer);
-    }
-    return done;
+    return world.is_running;
 }
 
-void rpc_answer_release(struct rpc_answer *answer)
-{
-    protobuf_c_message_free_unpacked(answer->reply, NULL);
-    answer->reply = NULL;
-}
-
-const char *rpc_outcome_text(enum rpc_outcome outcome)
-{
-    return outcome == RPC_OK ? "ok" : "failed";
-}
-
-const char *rpc_reason_text(enum rpc_reason reason)
-{
-    return "as the test has planned";
-}
-
-// --- The clock ---------------------------------------------------------------
-
-int64_t clock_now_ms(void)
-{
-    return now_ms;
-}
-
-int64_t clock_now_ns(void)
-{
-    return now_ms * 1000000;
-}
-
-int64_t clock_system_ms(void)
-{
-    return now_ms;
-}
-
-void clock_sleep_until_ms(int64_t deadline_ms)
-{
-    if (deadline_ms <= now_ms)
-        return;
-    now_ms = deadline_ms;
-    note_clerk_pause();
-}
-
-void clock_sleep_ms(int64_t timeout_ms)
-{
-    clock_sleep_until_ms(now_ms + timeout_ms);
-}
-
-// A clerk may also pause with the C library. The harness really sleeps.
-int nanosleep(const struct timespec *span, struct timespec *rest)
-{
-    if (!world.is_running)
-        return clock_nanosleep(CLOCK_MONOTONIC, 0, span, rest) == 0 ? 0 : -1;
-    clock_sleep_ms(span->tv_sec * 1000 + (span->tv_nsec + 999999) / 1000000);
-    return 0;
-}
-
-int usleep(useconds_t us)
-{
-    return nanosleep(&(struct timespec){us / 1000000, us % 1000000 * 1000L},
-                     NULL);
-}
+const struct mock_network mock_network = {answer_call, is_running,
+                                          note_clerk_pause};
 
 // --- Moves -------------------------------------------------------------------
 
@@ -227,7 +150,6 @@ static void begin(int step)
     if (node == NULL)
         ck_assert_int_eq(node_open(getenv("TMPDIR"), "me", false, &node),
                          ERR_OK);
-    now_ms = INT64_C(1) << 40;
     world = (struct world){.view = 1};
     judged_clerk_start(node);
 }

@@ -270,8 +270,6 @@ void judged_clerk_receives(enum rpc_outcome outcome, const Kv__Answer *reply)
 
 void judged_clerk_sleeps(int64_t span_ms)
 {
-    if (span_ms <= 0)
-        return;
     unit_call("  %" PRId64 " ms: a pause of %" PRId64 " ms", elapsed_ms(),
               span_ms);
     rule_expect(&PAUSES,

@@ -1,26 +1,18 @@
 // Generated sequences of operations and faults. clerk_rules.c judges each
 // request, pause and result of the clerk.
-//
-// This program has no sockets, and never waits. It defines all functions of
-// rpc.h and clock.h itself, so the linker takes these instead of the library's.
 #include <stdlib.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "common/clerks/servers.h"
 #include "common/rpc/node.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/err.h"
+#include "grading/harness/check/mock_network.h"
 #include "grading/harness/check/sequence.h"
 #include "lab3-paxos/tests/clerk_rules.h"
 #include "lab3-paxos/tests/points.h"
 
-enum {
-    FAULTS_MAX = 64,
-    START_MS = 1000 * 1000, // of the clock
-    NS_PER_MS = 1000 * 1000,
-};
+enum { FAULTS_MAX = 64 };
 
 // What happens to one attempt.
 enum fate {
@@ -33,7 +25,6 @@ enum fate {
 };
 
 static struct node *node; // the sequences share it until it is cancelled
-static int64_t now_ms = START_MS;
 static int64_t tick_ms;
 static unsigned servers;
 
@@ -45,60 +36,11 @@ static struct script {
     Kv__Status status;
 } script;
 
-// --- The clock ---------------------------------------------------------------
-
-int64_t clock_now_ms(void)
-{
-    return now_ms;
-}
-
-int64_t clock_now_ns(void)
-{
-    return now_ms * NS_PER_MS;
-}
-
-int64_t clock_system_ms(void)
-{
-    return CLOCK_TEST_EPOCH_MS + now_ms;
-}
-
-void clock_sleep_ms(int64_t timeout_ms)
-{
-    if (judged_clerk_is_running())
-        judged_clerk_sleeps(timeout_ms);
-    if (timeout_ms > 0)
-        now_ms += timeout_ms;
-}
-
-void clock_sleep_until_ms(int64_t deadline_ms)
-{
-    if (deadline_ms > now_ms)
-        clock_sleep_ms(deadline_ms - now_ms);
-}
-
-// A clerk may also pause with the C library, as it may in the simulation.
-// NOLINTBEGIN(readability-inconsistent-declaration-parameter-name)
-int nanosleep(const struct timespec *span, struct timespec *rest)
-{
-    if (!judged_clerk_is_running())
-        return clock_nanosleep(CLOCK_MONOTONIC, 0, span, rest) == 0 ? 0 : -1;
-    clock_sleep_ms(span->tv_sec * 1000 +
-                   (span->tv_nsec + NS_PER_MS - 1) / NS_PER_MS);
-    return 0;
-}
-
-int usleep(useconds_t span_us)
-{
-    const struct timespec span = {span_us / 1000000, span_us % 1000000 * 1000L};
-    return nanosleep(&span, NULL);
-}
-// NOLINTEND(readability-inconsistent-declaration-parameter-name)
-
 // --- The network -------------------------------------------------------------
 
 static enum fate next_fate(const Kv__Operation *request, int64_t deadline_ms)
 {
-    if (node_is_cancelled(node) || deadline_ms <= now_ms)
+    if (node_is_cancelled(node) || deadline_ms <= clock_now_ms())
         return FATE_REFUSED;
     enum fate fate = script.later;
     if (script.used < script.count)
@@ -127,7 +69,7 @@ static struct rpc_answer play(enum fate fate, int64_t deadline_ms)
     case FATE_EXPIRED:
         return reply_with(KV__STATUS__SESSION_EXPIRED);
     case FATE_SILENT:
-        now_ms = deadline_ms;
+        mock_network_time_out(deadline_ms);
         return (struct rpc_answer){RPC_UNKNOWN, RPC_REASON_TIMEOUT, NULL};
     case FATE_CANCELLED:
         node_cancel(node);
@@ -138,48 +80,22 @@ static struct rpc_answer play(enum fate fate, int64_t deadline_ms)
     return reply_with(script.status);
 }
 
-enum rpc_outcome rpc_call(struct node *n, const char *to,
-                          const struct rpc_method *method,
-                          const ProtobufCMessage *request, int64_t deadline_ms,
-                          struct rpc_answer *answer)
+static struct rpc_answer answer_call(const char *to,
+                                     const ProtobufCMessage *request,
+                                     int64_t deadline_ms)
 {
-    if (!judged_clerk_is_running()) { // the clerk closes its session
-        *answer = play(FATE_REFUSED, deadline_ms);
-        return answer->outcome;
-    }
+    if (!judged_clerk_is_running()) // the clerk closes its session
+        return play(FATE_REFUSED, deadline_ms);
     const Kv__Operation *operation = (const Kv__Operation *)request;
     judged_clerk_sends(to, operation, deadline_ms);
-    *answer = play(next_fate(operation, deadline_ms), deadline_ms);
-    judged_clerk_receives(answer->outcome, (Kv__Answer *)answer->reply);
-    return answer->outcome;
+    struct rpc_answer answer =
+        play(next_fate(operation, deadline_ms), deadline_ms);
+    judged_clerk_receives(answer.outcome, (Kv__Answer *)answer.reply);
+    return answer;
 }
 
-void rpc_answer_release(struct rpc_answer *answer)
-{
-    protobuf_c_message_free_unpacked(answer->reply, NULL);
-    answer->reply = NULL;
-}
-
-// The clerk asks one server at a time. But its file may share a function with
-// code that gathers, and must then still link.
-size_t rpc_gather(struct node *n, const char *const *to, size_t count,
-                  const struct rpc_method *method,
-                  const ProtobufCMessage *request, int64_t deadline_ms,
-                  bool (*each)(void *arg, size_t i, struct rpc_answer *answer),
-                  void *arg)
-{
-    ck_abort_msg("the clerk calls rpc_gather; expected one server at a time");
-}
-
-const char *rpc_outcome_text(enum rpc_outcome outcome)
-{
-    return "a scripted outcome";
-}
-
-const char *rpc_reason_text(enum rpc_reason reason)
-{
-    return "a scripted reason";
-}
+const struct mock_network mock_network = {answer_call, judged_clerk_is_running,
+                                          judged_clerk_sleeps};
 
 // --- Moves -------------------------------------------------------------------
 
@@ -192,7 +108,6 @@ static void begin(int step)
                          ERR_OK);
     servers = counts[sequence_pick(sequence_chance(60) ? 5 : 2)];
     tick_ms = ticks_ms[sequence_chance(50) ? sequence_pick(3) : 0];
-    now_ms = START_MS;
     script.count = script.used = 0;
     judged_clerk_start(node, servers, tick_ms);
 }

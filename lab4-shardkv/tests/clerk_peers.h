@@ -8,7 +8,7 @@
 //     w   the reply is WRONG_GROUP
 //     e   the reply is SESSION_EXPIRED; skipped if no session can have expired
 //
-// clerk_backend.h connects the clerk to them. clerk_rules.c gets each call.
+// mock_network.h connects the clerk to them. clerk_rules.c gets each call.
 #ifndef LAB4_TESTS_CLERK_PEERS_H
 #define LAB4_TESTS_CLERK_PEERS_H
 
@@ -42,7 +42,7 @@ struct clerk_peers_counts {
 };
 struct clerk_peers_counts clerk_peers_counts(void);
 
-// For clerk_backend.h: the outcome of one call.
+// For mock_network.h: the outcome of one call.
 struct rpc_answer clerk_peers_answer(const char *to,
                                      const ProtobufCMessage *request,
                                      int64_t deadline_ms);

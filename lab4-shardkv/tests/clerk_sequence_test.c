@@ -2,12 +2,16 @@
 // to the script of the next operation. clerk_rules.c judges each call.
 #include <string.h>
 
+#include "grading/harness/check/mock_network.h"
 #include "grading/harness/check/sequence.h"
 #include "lab4-shardkv/config.h"
-#include "lab4-shardkv/tests/clerk_backend.h"
+#include "lab4-shardkv/tests/clerk_peers.h"
 #include "lab4-shardkv/tests/clerk_rules.h"
 #include "lab4-shardkv/tests/configs.h"
 #include "lab4-shardkv/tests/points.h"
+
+const struct mock_network mock_network = {
+    .answer = clerk_peers_answer, .is_running = clerk_peers_are_running};
 
 enum {
     SHARDS = 2,

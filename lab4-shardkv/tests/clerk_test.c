@@ -5,13 +5,17 @@
 
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/graded.h"
+#include "grading/harness/check/mock_network.h"
 #include "grading/harness/check/rule.h"
 #include "lab4-shardkv/clerk.h"
 #include "lab4-shardkv/config.h"
-#include "lab4-shardkv/tests/clerk_backend.h"
+#include "lab4-shardkv/tests/clerk_peers.h"
 #include "lab4-shardkv/tests/clerk_rules.h"
 #include "lab4-shardkv/tests/configs.h"
 #include "lab4-shardkv/tests/points.h"
+
+const struct mock_network mock_network = {
+    .answer = clerk_peers_answer, .is_running = clerk_peers_are_running};
 
 enum { SHARDS = 2, TIMEOUT_MS = 1000 * PEERS_TICK_MS };
 

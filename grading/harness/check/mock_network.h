@@ -1,12 +1,13 @@
-// clerk_backend.h - a network and a clock on which a clerk never waits.
+// mock_network.h - a network and a clock on which a clerk never waits.
 //
 // This file *defines* all functions of rpc.h and clock.h, so the linker takes
 // them instead of the library's. Only the file with main() may include it: in a
-// helper, they would replace those of the other test programs too. Calls go to
-// clerk_peers.c, and time passes only when the clerk sleeps or waits for a
-// call.
-#ifndef LAB4_TESTS_CLERK_BACKEND_H
-#define LAB4_TESTS_CLERK_BACKEND_H
+// helper, they would replace those of the other test programs too.
+//
+// The test answers each call itself. Time passes only when the clerk sleeps, or
+// when the test calls mock_network_time_out.
+#ifndef GRADING_CHECK_MOCK_NETWORK_H
+#define GRADING_CHECK_MOCK_NETWORK_H
 
 #include <errno.h>
 #include <time.h>
@@ -14,7 +15,19 @@
 
 #include "common/rpc/rpc.h"
 #include "common/runtime/clock.h"
-#include "lab4-shardkv/tests/clerk_peers.h"
+
+struct mock_network {
+    // Returns the outcome of one call. The caller frees the reply.
+    struct rpc_answer (*answer)(const char *to, const ProtobufCMessage *request,
+                                int64_t deadline_ms);
+    // Whether the code under test is running. At other times the C library's
+    // functions really sleep, because the harness needs them.
+    bool (*is_running)(void);
+    void (*note_sleep)(int64_t timeout_ms); // may be NULL
+};
+
+// The file that includes this one defines it.
+extern const struct mock_network mock_network;
 
 // --- The network -------------------------------------------------------------
 
@@ -23,7 +36,7 @@ enum rpc_outcome rpc_call(struct node *n, const char *to,
                           const ProtobufCMessage *request, int64_t deadline_ms,
                           struct rpc_answer *answer)
 {
-    *answer = clerk_peers_answer(to, request, deadline_ms);
+    *answer = mock_network.answer(to, request, deadline_ms);
     return answer->outcome;
 }
 
@@ -35,7 +48,7 @@ size_t rpc_gather(struct node *n, const char *const *to, size_t count,
 {
     for (size_t i = 0; i < count; i++) {
         struct rpc_answer next =
-            clerk_peers_answer(to[i], request, deadline_ms);
+            mock_network.answer(to[i], request, deadline_ms);
         bool wants_more = each(arg, i, &next);
         rpc_answer_release(&next);
         if (!wants_more)
@@ -46,8 +59,7 @@ size_t rpc_gather(struct node *n, const char *const *to, size_t count,
 
 void rpc_answer_release(struct rpc_answer *answer)
 {
-    if (answer->reply != NULL)
-        protobuf_c_message_free_unpacked(answer->reply, NULL);
+    protobuf_c_message_free_unpacked(answer->reply, NULL);
     answer->reply = NULL;
 }
 
@@ -58,46 +70,57 @@ const char *rpc_outcome_text(enum rpc_outcome outcome)
 
 const char *rpc_reason_text(enum rpc_reason reason)
 {
-    return "by the test's script";
+    return "as the test has planned";
 }
 
 // --- The clock ---------------------------------------------------------------
 
-static int64_t backend_now_ms = 1000 * 1000;
+// It starts beyond 32 bits, so a deadline that is stored in an int fails.
+static int64_t mock_now_ms = INT64_C(1) << 40;
+
+// Lets a call take until its deadline. Unlike a sleep, this is not noted.
+static inline void mock_network_time_out(int64_t deadline_ms)
+{
+    mock_now_ms = deadline_ms;
+}
 
 int64_t clock_now_ms(void)
 {
-    return backend_now_ms;
+    return mock_now_ms;
 }
 
 int64_t clock_now_ns(void)
 {
-    return backend_now_ms * 1000 * 1000;
+    return mock_now_ms * 1000 * 1000;
 }
 
 int64_t clock_system_ms(void)
 {
-    return CLOCK_TEST_EPOCH_MS + backend_now_ms;
-}
-
-void clock_sleep_until_ms(int64_t deadline_ms)
-{
-    if (deadline_ms > backend_now_ms)
-        backend_now_ms = deadline_ms;
+    return CLOCK_TEST_EPOCH_MS + mock_now_ms;
 }
 
 void clock_sleep_ms(int64_t timeout_ms)
 {
-    clock_sleep_until_ms(backend_now_ms + timeout_ms);
+    if (timeout_ms <= 0)
+        return;
+    if (mock_network.note_sleep != NULL && mock_network.is_running())
+        mock_network.note_sleep(timeout_ms);
+    mock_now_ms += timeout_ms;
 }
 
-// A clerk may also pause with the C library, as it may in the simulation. The
-// harness, which runs while no clerk exists, must really sleep.
+void clock_sleep_until_ms(int64_t deadline_ms)
+{
+    if (deadline_ms > mock_now_ms)
+        clock_sleep_ms(deadline_ms - mock_now_ms);
+}
+
+// A clerk may also pause with the C library, as it may in the simulation.
 // NOLINTBEGIN(readability-inconsistent-declaration-parameter-name)
 int nanosleep(const struct timespec *span, struct timespec *rest)
 {
-    if (clerk_peers_are_running()) {
-        clock_sleep_ms(span->tv_sec * 1000 + span->tv_nsec / 1000000 + 1);
+    if (mock_network.is_running()) {
+        clock_sleep_ms(span->tv_sec * 1000 +
+                       (span->tv_nsec + 999999) / 1000000);
         return 0;
     }
     errno = clock_nanosleep(CLOCK_MONOTONIC, 0, span, rest);
