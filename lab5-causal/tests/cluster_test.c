@@ -616,11 +616,11 @@ static const struct cluster_test tests[] = {
     B("2.4", 2, GRADED_PROGRESS, "a steady writer starves no write",
       a_writer_starves_no_write,
       "A write arrives, though clients keep writing and the link is slow."),
-    B("2.5", 3, GRADED_SAFETY, "the largest keys and values are kept",
+    B("2.5", 2, GRADED_SAFETY, "the largest keys and values are kept",
       the_limits_are_reached,
       "Keys of 256 bytes, 128 siblings, and values from 0 bytes to 64 KiB are "
       "replicated, and survive a restart."),
-    B("2.5", 4, GRADED_LIMIT, "only new data is sent", only_news_travel,
+    B("2.5", 1, GRADED_LIMIT, "only new data is sent", only_news_travel,
       "Servers do not send each other what they have."),
     C("3.1", 4, GRADED_SAFETY,
       "a session keeps its guarantees at another server", sessions_move,
