@@ -35,10 +35,13 @@ CONSTANT = re.compile(r"(?m)^    ([A-Z][A-Z0-9_]+)\b")
 PACKAGE = re.compile(r"(?m)^package (\w+);")
 HOW_TO_READ = (
     "In C, a message `Ask` of the package `pb` is `Pb__Ask`, and starts as "
-    "`PB__ASK__INIT`. Its `bytes` fields have `.data` and `.len`. A value `OK` of an "
-    "enum `Status` is `PB__STATUS__OK`. To convert a message to bytes and back, use "
-    "`pb__ask__get_packed_size`, `pb__ask__pack` and `pb__ask__unpack`. A service "
-    "`Echo` is `pb__echo__descriptor`."
+    "`PB__ASK__INIT`. A `bytes` field is a `ProtobufCBinaryData`, with `.data` and "
+    "`.len`. A value `OK` of an enum `Status` is `PB__STATUS__OK`. A service `Echo` is "
+    "`pb__echo__descriptor`.\n\n"
+    "`pb__ask__pack(&ask, bytes)` writes `pb__ask__get_packed_size(&ask)` bytes. "
+    "`pb__ask__unpack(NULL, size, bytes)` returns a new message, or NULL if the bytes "
+    "are malformed. Free it with `pb__ask__free_unpacked(ask, NULL)`, which also "
+    "accepts a NULL message."
 )
 LIBRARIES = ("common/kv/", "common/clerks/", "common/rpc/")  # the highest layer first
 
