@@ -280,6 +280,8 @@ def run_doctor(
         else:
             # All variants of the lab, in the requested release or the installed one.
             labs = list(releases.assignments(releases.option or releases.here))
+        names = ", ".join(lab.name for lab in labs)
+        print(f"building and testing lab {names}, which takes a few minutes")
         for lab in labs:
             problem_count += try_checks(sandbox, lab, scratch)
     return 1 if problem_count else 0

@@ -12,7 +12,7 @@ import shlex
 import typing
 from pathlib import Path
 
-from grading.commands.usage import COMMAND
+from grading.commands import to_type
 from grading.gradebook.exports import feedback, lms_import, report_paths
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.ledger.book import Book
@@ -57,9 +57,10 @@ def needs_export(directory: str, lms_name: str) -> bool:
     return not os.path.exists(path) or os.path.basename(path) in outdated
 
 
-def export_command(lab: str, lms_name: str) -> str:
+def export_command(lab: str, lms_name: str, deadline: Deadline | None) -> str:
     """Returns the command that exports a deadline, for the instructor to type."""
-    return f"{COMMAND} export {lab} {lms_name} --roster FILE"
+    term = deadline.term if deadline else None
+    return to_type.command(f"export {lab} {lms_name} --roster FILE", term)
 
 
 def after_report(directory: str, lab: str, deadline: Deadline | None = None) -> None:
@@ -72,7 +73,7 @@ def after_report(directory: str, lab: str, deadline: Deadline | None = None) -> 
     lms_name = detect_lms(directories)
     if not grades or (lms_name == UNKNOWN_LMS and not deadline):
         return
-    command = export_command(deadline.name if deadline else lab, lms_name)
+    command = export_command(deadline.name if deadline else lab, lms_name, deadline)
     if not deadline:
         command += f" --out {shlex.quote(directory)}"
     if withheld := changes.uids_in_doubt(grades):
@@ -124,7 +125,7 @@ def after_export(lms_name: str, base_dir: str, exports: list[ExportOutcome]) -> 
     for book, paths in exports:
         was_skipped = not paths and lms_name in IMPORT_FORMATS
         if was_skipped and needs_export(book.directory, lms_name):
-            command = export_command(book.name, lms_name)
+            command = export_command(book.name, lms_name, book.deadline)
             steps.append(f"with a fresh worksheet, run {command}")
     feedback.print_remark(
         f"next: {'; '.join(steps)}" if steps else "there is nothing to import"
@@ -134,14 +135,17 @@ def after_export(lms_name: str, base_dir: str, exports: list[ExportOutcome]) -> 
 def after_table(deadlines: list[Deadline], graded_names: typing.Container[str]) -> None:
     """Prints the next step after `term table`. `graded_names` has the names of the
     graded deadlines."""
+    term = deadlines[0].term
     directories = [deadline.directory for deadline in deadlines]
-    lms_name = detect_lms([*directories, str(deadlines[0].term.directory)])
+    lms_name = detect_lms([*directories, str(term.directory)])
     for deadline in deadlines:
         if deadline.name in graded_names and needs_export(deadline.directory, lms_name):
             after_report(deadline.directory, deadline.lab_number, deadline)
             return
     for deadline in deadlines:
         if deadline.name not in graded_names:
-            print(f"next: {COMMAND} {deadline.name} SUBMISSIONS --roster FILE")
+            words = f"{deadline.name} SUBMISSIONS --roster FILE"
+            print(f"next: {to_type.command(words, term)}")
             return
-    print(f"next, for the total: {COMMAND} term export {lms_name} --roster FILE")
+    words = f"term export {lms_name} --roster FILE"
+    print(f"next, for the total: {to_type.command(words, term)}")

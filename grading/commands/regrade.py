@@ -14,8 +14,10 @@ skipped.
 """
 import dataclasses
 import os
+import shlex
 from collections.abc import Iterable
 
+from grading.commands import to_type
 from grading.gradebook.records.attempts import identity_of, placeholder_result
 from grading.grader import results_v1
 from grading.grader.intake.intake import NO_FILES, Submission
@@ -47,10 +49,10 @@ def warning_about_other_lab(directory: str, lab: str) -> str:
     reported_lab = results.summary(directory).get("lab", lab)
     if reported_lab == lab:
         return ""
+    command = to_type.command(shlex.join(["report", reported_lab, "--out", directory]))
     return (
         f"the reports of lab {lab} replace those of lab {reported_lab} in {directory}: "
-        f'"grading/grade report {reported_lab} --out {directory}" restores them; '
-        "another --out keeps both"
+        f'"{command}" restores them; another --out keeps both'
     )
 
 

@@ -21,7 +21,7 @@ import sys
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from grading.commands.usage import COMMAND
+from grading.commands import to_type
 from grading.formats import spreadsheet
 from grading.gradebook.exports import feedback
 from grading.gradebook.exports.grade_column import find_grade_column, parse_number
@@ -256,9 +256,9 @@ def row_remedies(book: Book, lms_maximum: float | None) -> Iterator[Remedy]:
 def confirm_command(book: Book, student: str) -> str:
     """Returns the `grade confirm` command for a student, quoted for the shell."""
     words = ["confirm", book.name, student]
-    if not book.deadline:
-        words += ["--out", book.directory]
-    return f"{COMMAND} {shlex.join(words)}"
+    if book.deadline:
+        return to_type.command(shlex.join(words), book.deadline.term)
+    return to_type.command(shlex.join([*words, "--out", book.directory]))
 
 
 def deletion_remedies(book: Book, grade: Grade) -> Iterator[Remedy]:

@@ -22,7 +22,8 @@ from grading.support import version
 from grading.support.errors import Fatal
 from handout import assignments
 
-COMMAND = os.environ.get("GRADE_COMMAND", "grading/grade")  # as the user types it
+SCRIPT = "grading/grade"
+COMMAND = os.environ.get("GRADE_COMMAND", SCRIPT)  # as the help calls it
 WIDTH = 80  # of the help; it ignores the terminal, since the manual has a copy
 
 

@@ -18,7 +18,7 @@ import os
 from argparse import Namespace
 from collections.abc import Callable, Iterator
 
-from grading.commands import next_step
+from grading.commands import next_step, to_type
 from grading.commands.term import (
     correction,
     course_sources,
@@ -38,7 +38,6 @@ from grading.commands.term.editions import Edition
 from grading.commands.term.layout import check_files
 from grading.commands.term.new_term import run_new
 from grading.commands.term.upgrade import describe_upgrade, hidden_changes
-from grading.commands.usage import COMMAND
 from grading.formats import datetimes
 from grading.gradebook.records import grading_dir
 from grading.gradebook.scoring.points import format_number
@@ -106,7 +105,8 @@ def announce_changes(term: Term) -> None:
     deadline_commands.refresh_reports(term)
     terminal.say(weights.old_format_warning(term))
     for path, command in products.outdated_products(term):
-        terminal.say(f"{path} is out of date: run {COMMAND} term {command}")
+        remedy = to_type.command(f"term {command}", term)
+        terminal.say(f"{path} is out of date: run {remedy}")
 
 
 def describe_state(term: Term, draft: Edition) -> str:
@@ -114,16 +114,17 @@ def describe_state(term: Term, draft: Edition) -> str:
     with which version."""
     last = editions.latest(term, draft.name)
     if last is None:
-        return f"not handed out: {COMMAND} term handout {draft.name}"
+        return "not handed out: " + to_type.command(f"term handout {draft.name}", term)
+    correct = f"term correct {draft.name}"
     if last != draft:
-        return f"changed since it was handed out: {COMMAND} term correct {draft.name}"
+        return "changed since it was handed out: " + to_type.command(correct, term)
     state = f"handed out with version {edition_labs.version_of(term, last)}"
     has_installed_sources = draft.course == course_sources.installed_checksum()
     if has_installed_sources:
         return state
     return (
         f"{state}, which is still used for grading; to compare it with the installed "
-        f"one: {COMMAND} term correct {draft.name} --upgrade --dry-run"
+        "one: " + to_type.command(f"{correct} --upgrade --dry-run", term)
     )
 
 
@@ -217,7 +218,7 @@ def run_handout(term: Term, args: Namespace, name: str) -> int:
     edition = checked_draft(term, name, args.upgrade)
     deadlines = term.deadlines_of(term.lab(name))
     if any(correction.outdated_results(deadline, edition) for deadline in deadlines):
-        command = f"grading/grade term correct {name}"
+        command = to_type.command(f"term correct {name}", term)
         if args.upgrade:
             command += " --upgrade"
         raise Fatal(f"lab {name} was graded with other tests or points: run {command}")
@@ -279,7 +280,7 @@ def run_site(term: Term, args: Namespace) -> int:
         else:
             terminal.say(
                 f"lab {lab.name} is left out, since {archive} is missing; to publish "
-                f"it again, run {COMMAND} term handout {lab.name}"
+                "it again, run " + to_type.command(f"term handout {lab.name}", term)
             )
     (term.directory / "record").mkdir(exist_ok=True)
     with record.waiting_lock(f"{term.directory}/record/site.lock"):

@@ -20,6 +20,7 @@ import re
 import tarfile
 from pathlib import Path
 
+from grading.commands import to_type
 from grading.commands.term import course_sources, scheme
 from grading.formats import spreadsheet
 from grading.gradebook.settings.term_settings import Assignment, Term
@@ -167,14 +168,14 @@ def current(term: Term, lab: Assignment) -> Edition:
     if last is None:
         raise Fatal(
             f"lab {lab.name} was not handed out in this term: run "
-            f"grading/grade term handout {lab.name}"
+            + to_type.command(f"term handout {lab.name}", term)
         )
     changed = changed_files(term, lab, last)
     if changed:
         raise Fatal(
             f"{', '.join(changed)}: the tests or points "
             f"of lab {lab.name} have changed since it was handed out: "
-            f"undo that, or run grading/grade term correct {lab.name}"
+            "undo that, or run " + to_type.command(f"term correct {lab.name}", term)
         )
     return last
 
@@ -210,7 +211,8 @@ def wrong_answer_cap(
             TomlTable(term.path, f"lab.{lab.name}", {}).refuse(
                 "wrong_answer_cap",
                 "the release that was handed out does not record wrong answers: "
-                f"remove this, or run grading/grade term correct {lab.name} --upgrade",
+                "remove this, or run "
+                + to_type.command(f"term correct {lab.name} --upgrade", term),
             )
         return lab.wrong_answer_cap
     recorded = history(term, lab.name)

@@ -9,9 +9,9 @@ import datetime
 import os
 from pathlib import Path
 
+from grading.commands import to_type
 from grading.commands.term import editions, own_files, own_page
 from grading.commands.term.layout import check_readable
-from grading.commands.usage import COMMAND
 from grading.gradebook.settings.term_settings import FILE as SETTINGS_FILE
 from grading.grader.intake.lab_releases import TOP
 from grading.support.errors import Fatal
@@ -35,7 +35,8 @@ def copy_settings(old_term: str, term_dir: Path) -> None:
     create_term_dir(term_dir, {Path(own_page.FILE): page, **attachments, **files})
     print(
         f"change the name and the dates in {term_dir / SETTINGS_FILE}, "
-        f"update {own_page.FILE}, then run in that directory: {COMMAND} term check"
+        f"update {own_page.FILE}, then run in that directory: "
+        f"{to_type.program(term_dir)} term check"
     )
 
 
@@ -70,7 +71,7 @@ def run_new(directory: str, old_term: str | None) -> int:
         return 0
     text = Path(__file__).with_name("template.toml").read_text("utf-8")
     placeholders = {  # the template writes each as @NAME@; lab 0 has no grade
-        "COMMAND": COMMAND,
+        "COMMAND": to_type.program(term_dir),
         "ASSIGNMENTS": ", ".join(name for name in assignments.NAMES if name != "0"),
         "TODAY": str(datetime.date.today()),
         "DUE": str(datetime.date.today() + datetime.timedelta(weeks=4)),
@@ -83,6 +84,6 @@ def run_new(directory: str, old_term: str | None) -> int:
     )
     print(
         f"edit {term_dir / SETTINGS_FILE} and {own_page.FILE}, "
-        f"then run there: {COMMAND} term check"
+        f"then run there: {to_type.program(term_dir)} term check"
     )
     return 0

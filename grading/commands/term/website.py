@@ -18,6 +18,7 @@ import tempfile
 import zlib
 from pathlib import Path
 
+from grading.commands import to_type
 from grading.commands.term import (
     course_sources,
     own_files,
@@ -27,7 +28,6 @@ from grading.commands.term import (
     schedule,
 )
 from grading.commands.term.editions import Edition
-from grading.commands.usage import COMMAND
 from grading.gradebook.settings.term_settings import Term
 from grading.grader.intake.lab_releases import word_in
 from grading.support import disk_space, libraries, suites, terminal
@@ -100,7 +100,7 @@ def download_of(term: Term, edition: Edition) -> Path | None:
     solutions and must stay off the site. Warns if its dates or rules are outdated, and
     raises Fatal if it is damaged."""
     archive = publish.handout_path(term, edition)
-    advice = f"run {COMMAND} term handout {edition.name}"
+    advice = "run " + to_type.command(f"term handout {edition.name}", term)
     earlier = earlier_labs_in(archive)
     if earlier is None:
         raise Fatal(f"{archive} is damaged: {advice}")

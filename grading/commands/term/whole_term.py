@@ -11,9 +11,8 @@ roster, called a worksheet.
 import os
 from argparse import Namespace
 
-from grading.commands import explain, export, next_step, remedies, report
+from grading.commands import explain, export, next_step, remedies, report, to_type
 from grading.commands.term import deadline_commands, weights
-from grading.commands.usage import COMMAND
 from grading.gradebook.exports import feedback, lms_import, report_paths, term_reports
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.exports.term_table import TermTable
@@ -73,10 +72,11 @@ def write_all_reports(term_table: TermTable) -> None:
     for name, book in term_table.books.items():
         report.publish(term_table.ledger, book)
         if new_roster and has_other_teams(new_roster, book):
+            words = f"report {name} --roster FILE"
+            command = to_type.command(words, term_table.ledger.term)
             terminal.say(
-                f"lab {name} keeps the teams that it was graded "
-                f"with; `{COMMAND} report {name} --roster FILE` "
-                "changes them"
+                f"lab {name} keeps the teams that it was graded with; "
+                f"`{command}` changes them"
             )
 
 
@@ -122,9 +122,10 @@ def refuse_worksheet_of_a_lab(ledger: Ledger) -> None:
     has_uploads = any(row.time for row in new_roster.students)
     if names or has_uploads:
         name = names[0] if names else "DEADLINE"
+        command = to_type.command(f"export {name} moodle", ledger.term)
         raise Fatal(
             f"{new_roster.path} is the worksheet of a lab, not of the total: "
-            f"pass it to `{COMMAND} export {name} moodle`"
+            f"pass it to `{command}`"
         )
 
 
@@ -149,7 +150,7 @@ def export_deadline(book: Book, lms_name: str) -> next_step.ExportOutcome:
         return next_step.ExportOutcome(book, [])
     if has_worksheet and report_paths.is_moodle_group_work(book):
         paths = lms_import.write_import_file(lms_name, book.directory, book)
-        command = next_step.export_command(book.name, lms_name)
+        command = next_step.export_command(book.name, lms_name, book.deadline)
         feedback.print_remark(f"the groups' reports need a fresh worksheet: {command}")
         export.print_outcome(book, lms_name, column="", paths=paths)
         changes.announce_deadline(book, exporting=os.path.basename(paths[0]))

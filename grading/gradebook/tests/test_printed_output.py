@@ -72,7 +72,7 @@ def test_each_command_ends_with_the_next_step(played):
     assert all(line.startswith("next") for line in last_lines)
     assert "3 withheld grades" in last_lines[0]
     assert 'import moodle.csv (tick "Allow updating' in last_lines[1]
-    assert last_lines[2].endswith("export 1-a moodle --roster FILE")
+    assert last_lines[2].endswith(f"1-a moodle --roster FILE --term {played.term.top}")
 
 
 def test_a_standing_fact_is_printed_once_and_stays_on_the_page(played):
@@ -159,7 +159,8 @@ def test_term_export_rewrites_nothing_from_an_old_worksheet(script):
     before = exported_files(script)
     script.run("term", "export", "moodle")
     assert exported_files(script) == before
-    assert script.steps[-1].output.endswith("export 1-a moodle --roster FILE\n")
+    command = f"export 1-a moodle --roster FILE --term {script.term.top}"
+    assert script.steps[-1].output.endswith(f"{command}\n")
 
 
 def test_term_export_writes_no_report_for_groups_that_may_have_changed(script):
