@@ -1,5 +1,4 @@
 """Writes the table of findings (findings.def) into the manual."""
-import collections
 from pathlib import Path
 
 from grading.support import findings
@@ -7,50 +6,66 @@ from grading.support.findings import Price, Rule, Step, Table, Whose
 
 RULES = Path("docs/learn/points.md")
 PAGES = RULES, Path("docs/reference/prices.md")
-# This release prices all graded tests alike.
-COLUMNS = {
-    Step.SAFETY_TEST: "a graded test",
-    **{step: step.value for step in (Step.SEARCH, Step.SEEDS, Step.MEMORY)},
-}
-# prices.md explains these words.
-WORDS = {
-    Price.TEST: "test",
-    Price.REPEAT: "if repeated",
-    Price.TWIN: "twin",
-    Price.NOT_FULL: "not full",
-    Price.CAP: "**cap**",
+GRADED = Step.SAFETY_TEST  # this release prices all graded tests alike
+CHECKS = Step.SEARCH, Step.SEEDS, Step.MEMORY
+# prices.md explains these words. In a check, each price includes those below it.
+IN_A_CHECK = {
     Price.WITHHOLD: "withheld",
+    Price.CAP: "**the cap**",
+    Price.TWIN: "the graded test",
+    Price.NOT_FULL: "the cheapest test",
     Price.UNCHECKED: "not checked",
-    Price.UNSAFE: "unsafe",
-    Price.STOP: "stop",
 }
 
 
-def cell(price: Price) -> str:
-    words = [WORDS[Price[name]] for name in price.names]
-    return ", ".join(sorted(words, key=list(WORDS.values()).index))
+def in_a_graded_test(price: Price) -> str:
+    if Price.WITHHOLD in price:
+        return IN_A_CHECK[Price.WITHHOLD]
+    if Price.TEST not in price:
+        return "nothing"
+    words = "the test"
+    if Price.CAP in price:
+        words += f" and {IN_A_CHECK[Price.CAP]}"
+    if Price.REPEAT in price:
+        words += ", if it recurs"
+    return words
+
+
+def in_a_check(price: Price) -> str:
+    for flag, words in IN_A_CHECK.items():
+        if flag in price:
+            return words
+    return "nothing"
 
 
 def row(cells: list[str]) -> str:
-    return f"| {' | '.join(cells)} |\n".replace("  ", " ")
+    return f"| {' | '.join(cells)} |\n"
 
 
 def price_table(rules: list[Rule]) -> str:
-    """Findings with the same prices share a row."""
-    texts = collections.defaultdict(list)
+    titles = ["finding", "in a graded test", *(f"in {step.value}" for step in CHECKS)]
+    lines = [row(titles), "|---" * len(titles) + "|\n"]
     for rule in rules:
-        texts[tuple(cell(rule.prices[step]) for step in COLUMNS)].append(rule.text)
-    head = row(["finding", *(f"in {name}" for name in COLUMNS.values())])
-    body = [row(["; ".join(same), *cells]) for cells, same in texts.items()]
-    return head + "|---" * (len(COLUMNS) + 1) + "|\n" + "".join(body)
+        in_checks = [in_a_check(rule.prices[step]) for step in CHECKS]
+        lines.append(
+            row([rule.text, in_a_graded_test(rule.prices[GRADED]), *in_checks])
+        )
+    return "".join(lines)
+
+
+def unsafe(rules: list[Rule]) -> str:
+    """Lists the findings to which a term's safety_cap applies."""
+    return "".join(
+        f"- {rule.text}\n" for rule in rules if Price.UNSAFE in rule.prices[GRADED]
+    )
 
 
 def repeats(table: Table) -> str:
     return """\
-A failure counts at once if a published seed of the same test fails too, and both \
-findings have the price "twin" there.
-Otherwise it counts if {REPEATS} further runs all fail. In the first, ticks and time \
-limits are {SLOWER} times as long. With processes, each run has another seed.
+Otherwise the grader reruns the test up to {REPEATS} times, and the failure counts \
+only if every rerun fails.
+In the first rerun, ticks and time limits are {SLOWER} times as long. With \
+processes, each rerun has another seed.
 """.format_map(
         table.numbers
     )
@@ -58,8 +73,9 @@ limits are {SLOWER} times as long. With processes, each run has another seed.
 
 def seeds(table: Table) -> str:
     return """\
-Unit tests and twins have a seed for each repetition, from 1; a twin has at least \
-{TWIN_SEEDS}. The memory check has seed {MEMORY_SEED}.
+A unit test that is repeated N times has the seeds 1 to N. So does a twin, but it \
+has at least {TWIN_SEEDS} seeds.
+The memory check has the seed {MEMORY_SEED}.
 """.format_map(
         table.numbers
     )
@@ -69,13 +85,12 @@ def limits(table: Table) -> str:
     return """\
 | limit | value |
 |---|---|
-| processor time of a node | {NODE_S} s, while no client gets an answer and the test \
-takes no step; a test that fails then has found an endless loop |
+| processor time of a node, since a client last got an answer or the test last acted \
+| {NODE_S} s |
 | processor time of a unit test | {UNIT_TEST_PERCENT} % of the test's time limit |
-| processor time, after {LOOPS_KNOWN} tests of the part have found an endless loop | \
-{LOOPS_KNOWN_PERCENT} % of the two limits above, and a node is ended at once |
-| time limits of searches, published seeds and the memory check | {SLOWER} times \
-those of `make test` |
+| both limits above, once {LOOPS_KNOWN} tests of the part have found an endless loop | \
+{LOOPS_KNOWN_PERCENT} % of their usual values |
+| time limits of the checks | {SLOWER} times those of `make test` |
 | tries of a run that a problem of the machine has interrupted | {TRIES} |
 """.format_map(
         table.numbers
@@ -96,6 +111,7 @@ def blocks() -> dict[str, str]:
     rules = [rule for rule in table.rules.values() if rule.whose is not Whose.NOBODY]
     return {
         "prices": price_table(rules),
+        "unsafe": unsafe(rules),
         "repeats": repeats(table),
         "seeds": seeds(table),
         "limits": limits(table),
