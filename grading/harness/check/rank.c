@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "grading/harness/check/program_kind.h"
 #include "grading/harness/check/setting.h"
 
 enum {
@@ -27,14 +28,13 @@ enum {
 // How much happens in a test. The simplest kind comes first.
 enum complexity { SCRIPTED, SEQUENCES, LOAD_OR_RARE_CASE, GENERATED_FAULTS };
 
-// The name of a test program says how it is linked (grading/make/tests.mk).
 // Only cluster tests and program tests start nodes.
 enum test_world rank_world_of(const char *program)
 {
-    if (strstr(program, "cluster_test") == NULL &&
-        strstr(program, "program_test") == NULL)
+    struct program_kind kind = program_kind_of(program);
+    if (kind.tests != CLUSTER_TESTS && kind.tests != PROGRAM_TESTS)
         return TEST_UNIT;
-    return setting_is_simulated(program) ? TEST_SIMULATED : TEST_REAL_TIME;
+    return kind.is_simulated ? TEST_SIMULATED : TEST_REAL_TIME;
 }
 
 // `generated` marks a test with random faults, and `faults` a search over all

@@ -11,6 +11,7 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/random.h"
+#include "grading/harness/check/program_kind.h"
 
 const char *setting(const char *name)
 {
@@ -93,11 +94,10 @@ int64_t setting_tick_ms(int64_t ms)
 
 bool setting_is_simulated(const char *program)
 {
-    const char *world = strrchr(program, '-');
-    return world != NULL && strcmp(world, "-sim") == 0;
+    return program_kind_of(program).is_simulated;
 }
 
 bool setting_has_nodes(const char *program)
 {
-    return strstr(program, "cluster_test") != NULL;
+    return program_kind_of(program).tests == CLUSTER_TESTS;
 }

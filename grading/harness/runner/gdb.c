@@ -18,13 +18,13 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/folder.h"
 #include "grading/harness/check/again.h"
 #include "grading/harness/check/kept.h"
+#include "grading/harness/check/program_kind.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/runner/foreground.h"
 #include "grading/harness/runner/judge.h"
@@ -264,20 +264,19 @@ int gdb_test(struct run *run, const char *node)
     struct test *test = foreground_pick(run);
     if (test == NULL)
         return EXIT_USAGE;
+    struct program_kind kind = program_kind_of(test->program);
     // A program NAME_plot-sim, as for `make throughput`, simulates nodes too.
-    bool has_nodes = setting_has_nodes(test->program) ||
-                     strstr(test->program, "_plot-sim") != NULL;
+    bool has_nodes = kind.tests == CLUSTER_TESTS || kind.tests == PLOT_TESTS;
     // Only in a lab does a program's name show whether it has nodes. The
     // harness's own tests start nodes from programs of any name.
-    if (node[0] != '\0' && !has_nodes &&
-        strstr(test->program, "/tests/lab") != NULL) {
+    if (node[0] != '\0' && !has_nodes && kind.is_of_lab) {
         fprintf(stderr,
                 "NODE=%s: '%s: %s' has no nodes; without NODE, gdb runs the "
                 "test itself\n",
                 node, test->about.suite, test->about.name);
         return EXIT_USAGE;
     }
-    if (!has_nodes || !setting_is_simulated(test->program))
+    if (!has_nodes || !kind.is_simulated)
         return debug_processes(run, test, node);
     if (test->about.faults > 0) // only a search scenario has this limit
         return debug_scenario(run, test, node);

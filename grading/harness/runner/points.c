@@ -22,6 +22,7 @@
 
 #include <string.h>
 
+#include "grading/harness/check/program_kind.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
 #include "grading/harness/runner/order.h"
@@ -55,10 +56,8 @@ enum step test_step(const struct test *test)
 // code in its own process.
 bool test_starts_nodes(const struct test *test)
 {
-    static const char suffix[] = "cluster_test";
-    size_t size = strlen(test->program);
-    return size >= strlen(suffix) &&
-           strcmp(test->program + size - strlen(suffix), suffix) == 0;
+    struct program_kind kind = program_kind_of(test->program);
+    return kind.tests == CLUSTER_TESTS && !kind.is_simulated;
 }
 
 struct test *test_find_graded(const struct run *run,
