@@ -25,7 +25,7 @@ from grading.grader.judging import judge
 from grading.support.storage import write_changed, write_whole
 from grading.gradebook.records import attempts, grading_dir
 from grading.commands import regrade
-from grading.results import results
+from grading.results import declaration, results
 from grading.gradebook.reports import (
     changes, class_page as index, class_remarks, gradebook_csv, shown_grades,
     student_page as pages, terminal_table)
@@ -192,15 +192,11 @@ def for_programs(whole: Book) -> typing.Iterator[bytes]:
     """results.json. `format` tells it from that of commit 09d3807, which had
     the same fields but fewer."""
     scored = whole.scored
-    kept = ("student", "called", "id", "keys", "path", "date", "late", "hash",
-            "rejected", "release", "version", "release_why", "taken", "missing",
-            "renamed", "ignored", "notes", "identical", "graded", "names",
-            "unchecked", "sandbox")
     yield json.dumps({
         "format": 2, "version": version.current(), "lab": whole.lab,
         "sandbox": next(iter(whole.sandbox_levels), ""),
         "submissions": {result.name: {
-            **{name: getattr(result, name) for name in kept},
+            **declaration.published_values(result),
             "points": score.total, "of": score.maximum,
             "free_days": whole.counted_attempt(result).free_days_used,
             "parts": {part: {"points": score.parts[part], "of": most}

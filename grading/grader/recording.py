@@ -6,14 +6,14 @@ from pathlib import Path
 
 from grading.grader.intake.lab_releases import TOP, Lab
 from grading.grader.judging import judge
-from grading.results import failure_pages
+from grading.results import declaration, failure_pages
 from grading.results.results import (
     FreeFailure,
+    Intake,
     Omission,
     Outcome,
     Result,
     Run,
-    Seen,
     Test,
     WrongAnswer,
     isolation,
@@ -103,25 +103,12 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
     lab = handed_in.lab or lab
     ignored = [path for path in handed_in.ignored if not is_given(path, lab.given)]
     runs = graded.runs
+    intake = declaration.values_of(handed_in, Intake)
+    intake.update(ignored=sorted(ignored), notes=handed_in.notes + graded.checked.notes)
     return Result(
-        name=graded.name,
-        student=handed_in.student,
-        id=handed_in.id,
-        path=handed_in.path,
-        date=handed_in.date,
-        uploaded=handed_in.uploaded,
-        history=handed_in.history,
-        late=handed_in.late,
-        hash=handed_in.hash,
-        rejected=handed_in.rejected,
+        **intake,
         taken=sorted(handed_in.files),
-        missing=handed_in.missing,
-        renamed=handed_in.renamed,
-        ignored=sorted(ignored),
         given=len(handed_in.ignored) - len(ignored),
-        notes=handed_in.notes + graded.checked.notes,
-        identical=handed_in.identical,
-        release_why=handed_in.release_why,
         lab=lab.number,
         title=lab_title(lab.name, lab.root),
         sections=section_titles(lab.name, lab.root),
@@ -154,14 +141,9 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         sandbox=isolation(runs),
         unchecked=graded.checked.unchecked,
         omitted=[Omission(**omission) for omission in graded.checked.omitted],
-        substitute=handed_in.substitute,
-        has_obstacle=handed_in.has_obstacle,
         checks=graded.checks,
         intake_notes=len(handed_in.notes),
-        people=handed_in.people,
         keys=keys_of(handed_in.people),
-        names=handed_in.names,
-        seen=Seen(*handed_in.seen),
         hidden_log=graded.hidden_log,
     )
 

@@ -17,7 +17,8 @@ import sys
 import typing
 
 from grading.formats import datetimes, submission_names
-from grading.results import released
+from grading.results import declaration, released
+from grading.results.declaration import Published
 from grading.support import findings
 from grading.support.errors import Fatal
 from grading.support.findings import Step
@@ -107,33 +108,55 @@ class Seen(typing.NamedTuple):
     last: float
 
 
-@dataclasses.dataclass
-class Result:
-    """A submission as it was graded. The fields from `student` to
-    `release_why` are intake.Submission's; `taken` has the names of its files.
-    """
+# Without eq, a Submission is equal only to itself.
+@dataclasses.dataclass(eq=False)
+class Intake:
+    """What the grader learns about an upload when it reads it. intake.Submission sets
+    these fields, its Result stores them, and `term correct` restores them."""
 
-    name: str
-    student: str = ""
-    id: str = ""
-    path: str = ""
-    date: str = ""
-    uploaded: str = ""
-    late: bool | None = None
-    hash: str = ""
-    rejected: str | None = None
-    taken: list[str] = dataclasses.field(default_factory=list)
-    missing: list[str] = dataclasses.field(default_factory=list)
-    renamed: dict[str, str] = dataclasses.field(default_factory=dict)
+    name: str  # safe and unique: files are called so
+    student: Published[str] = ""  # as the course system writes the person
+    id: Published[str] = ""  # the course system's number or login, if it gives one
+    path: Published[str] = ""  # of what was handed in
+    # The ISO time of the upload, or of the newest file taken; "": unknown.
+    date: Published[str] = ""
+    uploaded: str = ""  # as the course system writes the time; "": it does not say
+    # The times of the student's other uploads, if the download lacked their files.
+    history: list[str] = dataclasses.field(default_factory=list)
+    late: Published[bool | None] = None  # what the course system says; None: nothing
+    seen: Seen = Seen(0, 0)
+    # For each author: the name, and ids that stay the same from lab to lab.
+    people: list[list[str]] = dataclasses.field(default_factory=list)
+    names: Published[str] = ""  # the --names pattern, for reading `path` again
+    hash: Published[str] = ""  # of what was taken; if nothing was, of the upload
+    rejected: Published[str | None] = None  # why it cannot be graded
+    has_obstacle: bool = False  # `rejected` is not the student's doing
+    # The student's files that it lacks, which are graded as they were handed out.
+    missing: Published[list[str]] = dataclasses.field(default_factory=list)
+    # From the path handed in to the path in the tree, if a name was corrected.
+    renamed: Published[dict[str, str]] = dataclasses.field(default_factory=dict)
+    # The files that were not taken. A Result omits those of the handout.
+    ignored: Published[list[str]] = dataclasses.field(default_factory=list)
+    # Sentences that a person must see. A Result adds those of the grading.
+    notes: Published[list[str]] = dataclasses.field(default_factory=list)
+    # What has the same files: "the handout", "the reference", or submissions' names.
+    identical: Published[list[str]] = dataclasses.field(default_factory=list)
+    release_why: Published[str] = ""  # see lab_releases.Choice
+    substitute: str = ""  # see lab_releases.Choice
+
+
+@dataclasses.dataclass
+class Result(Intake):
+    """A submission as it was graded. docs/maintain/recipes.md says how to add a
+    field."""
+
+    # The paths of the graded files.
+    taken: Published[list[str]] = dataclasses.field(default_factory=list)
     given: int = 0  # the number of ignored files that came with the handout
-    ignored: list[str] = dataclasses.field(default_factory=list)  # others
-    notes: list[str] = dataclasses.field(default_factory=list)
-    identical: list[str] = dataclasses.field(default_factory=list)
-    release_why: str = ""
     lab: str = ""
     title: str = ""  # "Lab 1: MapReduce"
-    release: str = ""
-    version: str = ""  # of that release; before version 6.0 it was not stored
+    release: Published[str] = ""
+    version: Published[str] = ""  # of that release; stored since version 6.0
     parts: list[str] = dataclasses.field(default_factory=list)
     tests: list[Test] = dataclasses.field(default_factory=list)
     outcomes: dict[str, Outcome] = dataclasses.field(default_factory=dict)
@@ -141,19 +164,17 @@ class Result:
     build_log: str = ""
     # Calls that symbol_check.py has found.
     direct: list[str] = dataclasses.field(default_factory=list)
-    graded: str = ""  # when: ISO time
-    sandbox: str = ""  # the weakest isolation of its runs, if it had any
+    graded: Published[str] = ""  # when: ISO time
+    sandbox: Published[str] = ""  # the weakest isolation of its runs, if it had any
     machine: float | None = None  # the factor of all time limits, if known
     seconds: float = 0  # wall time of the whole invocation
     processor: float = 0  # processor seconds of the whole invocation
-    called: str = ""  # the course system's name; `student` is the roster's
-    people: list[list[str]] = dataclasses.field(default_factory=list)
-    names: str = ""  # the --names pattern, for reading `path` again
+    called: Published[str] = ""  # the course system's name; `student` is the roster's
     # The stable ids of all authors.
-    keys: list[str] = dataclasses.field(default_factory=list)
+    keys: Published[list[str]] = dataclasses.field(default_factory=list)
     shared: bool = False  # another student has the same name
     # Why a check was skipped: see reference_check.py.
-    unchecked: list[str] = dataclasses.field(default_factory=list)
+    unchecked: Published[list[str]] = dataclasses.field(default_factory=list)
     # For regrading: the requested checks, and how many of the notes are about
     # the submission and not about its runs.
     checks: list[str] = dataclasses.field(default_factory=list)
@@ -164,17 +185,12 @@ class Result:
     # The graded files; earlier releases did not store them.
     code: dict[str, str] = dataclasses.field(default_factory=dict)
     abridged: str = ""  # after load_brief(): the file with the full result
-    seen: Seen = Seen(0, 0)
     # For the instructor: why hidden tests do not build with it.
     hidden_log: str = ""
-    # The times of the student's other uploads, if the download lacked their files.
-    history: list[str] = dataclasses.field(default_factory=list)
     was_unmarked: bool = False  # some other download did not mark it as late
     omitted: list[Omission] = dataclasses.field(default_factory=list)
     # What graders before 7.0 noted about checks that they left out.
     skipped: list[str] = dataclasses.field(default_factory=list)
-    substitute: str = ""  # see lab_releases.Choice
-    has_obstacle: bool = False  # `rejected` is not the student's doing
     # The titles of the assignment's sections, by number; stored since version 7.0.
     sections: dict[str, str] = dataclasses.field(default_factory=dict)
     # The step of each section, if the assignment cites its rules by step and name.
@@ -280,9 +296,6 @@ class Result:
         return [run for run in self.runs if run["test"] == test.title]
 
 
-FIELDS = {field.name for field in dataclasses.fields(Result)}
-
-
 @functools.cache
 def label_of(name: str, hash_: str, uploaded: str, path: str, names: str) -> str:
     facts = f"{hash_} {uploaded} {submission_names.upload_in(path, names)}"
@@ -318,24 +331,16 @@ def key_of(run: Run) -> tuple[str, int, str]:
 
 
 def from_json(row: dict[str, typing.Any]) -> Result:
-    """Ignores fields that a later release has added."""
+    """Reads a result of any release. Raises KeyError if it lacks its tests."""
+    if missing := {"tests", "outcomes"}.difference(row):
+        raise KeyError(min(missing))
     if "omitted" not in row:  # a grader before version 7.0 has stored it
         released.convert(row)
-    result = Result(**{name: value for name, value in row.items() if name in FIELDS})
-    result.tests = [Test(**test) for test in row["tests"]]
-    result.wrong_answers = [WrongAnswer(**w) for w in row.get("wrong_answers", [])]
-    result.free_failures = [FreeFailure(**f) for f in row.get("free_failures", [])]
-    result.omitted = [Omission(**omission) for omission in row.get("omitted", [])]
-    result.outcomes = {
-        title: Outcome(**outcome) for title, outcome in row["outcomes"].items()
-    }
+    if not row.get("seen"):  # earlier releases stored only the time of the grading
+        row = row | {"seen": [datetimes.seconds(row.get("graded", ""))] * 2}
+    result = declaration.read(Result, row)
     # Earlier releases stored the machine's best level, whatever the runs had.
     result.sandbox = isolation(result.runs)
-    if row.get("seen"):
-        result.seen = Seen(*row["seen"])
-    else:  # earlier releases stored only the time of the grading
-        graded = datetimes.seconds(result.graded)
-        result.seen = Seen(graded, graded)
     return result
 
 

@@ -27,32 +27,9 @@ from grading.gradebook.settings.term_settings import Deadline, Term
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging.checker import CHECKS
-from grading.results import evidence, results
-from grading.results.results import OUTDATED, UPGRADED, Result
+from grading.results import declaration, evidence, results
+from grading.results.results import OUTDATED, UPGRADED, Intake, Result
 from grading.support import shares, workbench
-
-# The attributes that a Result has copied from its Submission.
-SUBMISSION_FIELDS = (
-    "name",
-    "path",
-    "student",
-    "id",
-    "date",
-    "uploaded",
-    "history",
-    "late",
-    "renamed",
-    "ignored",
-    "people",
-    "rejected",
-    "has_obstacle",
-    "release_why",
-    "substitute",
-    "identical",
-    "hash",
-    "names",
-    "seen",
-)
 
 
 class StoredSubmission(Submission):
@@ -66,8 +43,7 @@ class StoredSubmission(Submission):
         self, result: Result, lab: Lab, replaced: Collection[str] = ()
     ) -> None:
         # Submission.__init__ is not called, since it would read the download.
-        for field in SUBMISSION_FIELDS:
-            setattr(self, field, getattr(result, field))
+        Intake.__init__(self, **declaration.values_of(result, Intake))
         # Only the notes from reading the submission stay; grading adds the others.
         self.notes = result.notes[: result.intake_notes]
         self.files = results.complete(result).files

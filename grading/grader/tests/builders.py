@@ -17,7 +17,7 @@ from grading.gradebook.lists.enrollment import Enrollment
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge, runs
 from grading.grader.tests.archive_builders import Tree
-from grading.results.results import Outcome, Result, Test
+from grading.results.results import Intake, Outcome, Result, Seen, Test
 from grading.support.errors import Fatal
 from handout import labs
 
@@ -176,34 +176,17 @@ def a_graded(
 ) -> judge.Graded:
     """The first test has ended as `word` says, the second has passed."""
     tests = [runs.Test(about) for about in TESTS]
-    submission: typing.Any = types.SimpleNamespace(
-        **{
-            "name": name,
-            "student": name,
-            "id": "",
-            "path": name,
-            "hash": name,
-            "date": "",
-            "uploaded": "",
-            "history": [],
-            "late": None,
-            "rejected": None,
-            "missing": [],
-            "renamed": {},
-            "notes": [],
-            "files": {"a.c": b""},
-            "ignored": ["x/Makefile", "<b>.c"],
-            "lab": LAB,
-            "identical": [],
-            "release_why": "",
-            "substitute": "",
-            "has_obstacle": False,
-            "people": [[name]],
-            "names": "",
-            "seen": (time.time(),) * 2,
-            **more,
-        }
+    intake = Intake(
+        name,
+        student=name,
+        path=name,
+        hash=name,
+        ignored=["x/Makefile", "<b>.c"],
+        people=[[name]],
+        seen=Seen(time.time(), time.time()),
     )
+    fields = vars(intake) | {"files": {"a.c": b""}, "lab": LAB} | more
+    submission: typing.Any = types.SimpleNamespace(**fields)
     graded = judge.Graded(submission, tests)
     for test, verdict in zip(tests, ("fail", "pass")):
         run = {
