@@ -49,7 +49,8 @@ class Work:
         }
 
     def _step_of(self, piece: regions.Piece, following: int) -> int:
-        """A region without a named stub is a helper of the function that follows it."""
+        """A region without a named stub is written with the first code that may need
+        it, whose step is `following`."""
         if piece.step:
             return piece.step
         if piece.stub in self.tasks:
@@ -59,10 +60,12 @@ class Work:
     def _written(self, path: str, last_step: int) -> bytes:
         """The old file, with the steps up to this one solved."""
         pieces: list[regions.Piece] = []
-        step = NEVER - 1
+        # Any step may need a header. Only the code below it can need a helper.
+        following = NEVER - 1 if path.endswith(".c") else 1
         for piece in reversed(self.old[path]):
             if piece.kind == "solution":
-                step = self._step_of(piece, min(step, NEVER - 1))
+                step = self._step_of(piece, following)
+                following = min(following, step)
                 if step <= last_step:
                     piece = piece._replace(part="solved")
             pieces.insert(0, piece)
