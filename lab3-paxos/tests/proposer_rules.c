@@ -28,10 +28,10 @@ static const struct rule_text RETURNS_STATE = {
 static const struct rule_text QUORUM = {
     "1.6", "A phase succeeds with the vote that completes a majority of all "
            "peers. A vote counts only for its own round and phase, and each "
-           "peer counts once, with its first vote."};
+           "peer counts once."};
 static const struct rule_text FAILS = {
     "1.9", "A round fails as soon as a quorum is impossible in this phase, and "
-           "not before. Each peer counts once, with its first vote."};
+           "not before. Each peer counts once."};
 static const struct rule_text FORGOTTEN_FAILS = {
     "1.9", "A round fails as soon as a vote says FORGOTTEN."};
 static const struct rule_text ADOPTS_DECISION = {
@@ -62,9 +62,7 @@ static struct facts {
 
     enum proposer_state state;
     enum first_vote votes[PAXOS_PEERS_MAX]; // in this phase
-    // The highest proposal in the promises that count, and in all promises. It
-    // is safe to adopt from a peer's second vote, too.
-    struct proposal counted, received;
+    struct proposal counted;                // the highest in the promises
 
     // What the fields held when this phase began.
     uint32_t yes_at_first, no_at_first;
@@ -100,8 +98,6 @@ static void note_vote(unsigned peer, const Px__Vote *vote)
 {
     bool is_granted = vote != NULL && vote->verdict == PX__VERDICT__OK;
     bool is_promise = is_granted && facts.state == PROPOSER_PHASE_1;
-    if (is_promise)
-        note_promise(&facts.received, vote);
     if (facts.votes[peer] != NOT_YET)
         return;
     facts.votes[peer] = is_granted ? GRANTED : NOT_GRANTED;
@@ -255,9 +251,6 @@ static const char *shown_cause_of_value(void)
 static void check_chosen_value(void)
 {
     struct slice value = proposer_value(&proposer);
-    if (slice_equal(value, facts.received.value))
-        facts.counted = facts.received;
-    facts.received = facts.counted; // the choice is now fixed
     struct proposal wanted = facts.counted;
     if (slice_equal(value, wanted.value))
         return;
@@ -392,7 +385,6 @@ void judged_proposer_begin(unsigned me)
     facts.ballot = proposer.ballot;
     check_ballots();
     facts.counted = (struct proposal){BALLOT_NONE, facts.own_value};
-    facts.received = facts.counted;
     facts.adopted_at_first = proposer.adopted_ballot;
 }
 

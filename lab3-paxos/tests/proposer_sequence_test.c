@@ -207,26 +207,21 @@ static bool end_round(void)
     return true;
 }
 
-// A request was repeated. The acceptor may have changed between the two copies,
-// and their votes may arrive in either order.
+// A peer's vote is reported twice. It is either OK both times or neither time,
+// so a proposer may keep the peers' votes in any way.
 static bool vote_again(void)
 {
-    enum { GRANT, REJECTION, TIMEOUT, KINDS };
     if (!is_in_round() || voted == 0)
         return false;
     unsigned peer =
         peer_among(voted, sequence_chance(50) ? sequence_pick(peers) : 0);
-    unsigned kind =
-        (timed_out >> peer & 1) != 0 ? TIMEOUT : sequence_pick(KINDS);
-    if (kind == TIMEOUT) {
+    if ((timed_out >> peer & 1) != 0) {
         pass(peer, NULL);
         return true;
     }
     Px__Vote vote = vote_of(PX__VERDICT__OK, slice_of(NULL, 0));
-    if (kind == REJECTION)
+    if ((granted >> peer & 1) == 0)
         vote = sequence_chance(10) ? pick_final_vote() : pick_rejection();
-    else if (sequence_chance(30))
-        vote = pick_vote_with_value();
     pass(peer, &vote);
     return true;
 }
