@@ -15,12 +15,12 @@ static bool ends_in(const char *path, size_t size, const char *suffix)
 static enum program_tests tests_of(const char *path, size_t size)
 {
     if (ends_in(path, size, "cluster_test"))
-        return CLUSTER_TESTS;
+        return PROGRAM_CLUSTER;
     if (ends_in(path, size, "program_test"))
-        return PROGRAM_TESTS;
+        return PROGRAM_COMMANDS;
     if (ends_in(path, size, "_plot"))
-        return PLOT_TESTS;
-    return UNIT_TESTS;
+        return PROGRAM_PLOT;
+    return PROGRAM_UNIT;
 }
 
 // Returns whether the path ends like tests/lab2-pbservice/views_test.

@@ -15,10 +15,10 @@
 #include <stdbool.h>
 
 enum program_tests {
-    UNIT_TESTS,    // any name that does not end like those below
-    PROGRAM_TESTS, // *program_test
-    CLUSTER_TESTS, // *cluster_test
-    PLOT_TESTS,    // *_plot
+    PROGRAM_UNIT,     // any name that does not end like those below
+    PROGRAM_COMMANDS, // *program_test
+    PROGRAM_CLUSTER,  // *cluster_test
+    PROGRAM_PLOT,     // *_plot
 };
 
 struct program_kind {

@@ -32,7 +32,7 @@ enum complexity { SCRIPTED, SEQUENCES, LOAD_OR_RARE_CASE, GENERATED_FAULTS };
 enum test_world rank_world_of(const char *program)
 {
     struct program_kind kind = program_kind_of(program);
-    if (kind.tests != CLUSTER_TESTS && kind.tests != PROGRAM_TESTS)
+    if (kind.tests != PROGRAM_CLUSTER && kind.tests != PROGRAM_COMMANDS)
         return TEST_UNIT;
     return kind.is_simulated ? TEST_SIMULATED : TEST_REAL_TIME;
 }

@@ -99,5 +99,5 @@ bool setting_is_simulated(const char *program)
 
 bool setting_has_nodes(const char *program)
 {
-    return program_kind_of(program).tests == CLUSTER_TESTS;
+    return program_kind_of(program).tests == PROGRAM_CLUSTER;
 }

@@ -266,7 +266,8 @@ int gdb_test(struct run *run, const char *node)
         return EXIT_USAGE;
     struct program_kind kind = program_kind_of(test->program);
     // A program NAME_plot-sim, as for `make throughput`, simulates nodes too.
-    bool has_nodes = kind.tests == CLUSTER_TESTS || kind.tests == PLOT_TESTS;
+    bool has_nodes =
+        kind.tests == PROGRAM_CLUSTER || kind.tests == PROGRAM_PLOT;
     // Only in a lab does a program's name show whether it has nodes. The
     // harness's own tests start nodes from programs of any name.
     if (node[0] != '\0' && !has_nodes && kind.is_of_lab) {

@@ -57,7 +57,7 @@ enum step test_step(const struct test *test)
 bool test_starts_nodes(const struct test *test)
 {
     struct program_kind kind = program_kind_of(test->program);
-    return kind.tests == CLUSTER_TESTS && !kind.is_simulated;
+    return kind.tests == PROGRAM_CLUSTER && !kind.is_simulated;
 }
 
 struct test *test_find_graded(const struct run *run,

@@ -15,13 +15,13 @@ static const struct example {
     bool is_simulated;
     enum test_world world;
 } examples[] = {
-    {"views_test", UNIT_TESTS, false, TEST_UNIT},
-    {"contract_test-sim", UNIT_TESTS, true, TEST_UNIT},
-    {"cluster_test_helpers_test", UNIT_TESTS, false, TEST_UNIT},
-    {"program_test", PROGRAM_TESTS, false, TEST_REAL_TIME},
-    {"cluster_test", CLUSTER_TESTS, false, TEST_REAL_TIME},
-    {"pb_cluster_test-sim", CLUSTER_TESTS, true, TEST_SIMULATED},
-    {"throughput_plot-sim", PLOT_TESTS, true, TEST_UNIT},
+    {"views_test", PROGRAM_UNIT, false, TEST_UNIT},
+    {"contract_test-sim", PROGRAM_UNIT, true, TEST_UNIT},
+    {"cluster_test_helpers_test", PROGRAM_UNIT, false, TEST_UNIT},
+    {"program_test", PROGRAM_COMMANDS, false, TEST_REAL_TIME},
+    {"cluster_test", PROGRAM_CLUSTER, false, TEST_REAL_TIME},
+    {"pb_cluster_test-sim", PROGRAM_CLUSTER, true, TEST_SIMULATED},
+    {"throughput_plot-sim", PROGRAM_PLOT, true, TEST_UNIT},
 };
 
 static void expect_examples_in(const char *directory)
@@ -31,7 +31,7 @@ static void expect_examples_in(const char *directory)
         char *path = xasprintf("%s%s", directory, e->name);
         unit_step("the kind of %s", path);
         ck_assert_int_eq(rank_world_of(path), e->world);
-        ck_assert_int_eq(setting_has_nodes(path), e->tests == CLUSTER_TESTS);
+        ck_assert_int_eq(setting_has_nodes(path), e->tests == PROGRAM_CLUSTER);
         ck_assert_int_eq(setting_is_simulated(path), e->is_simulated);
         ck_assert_int_eq(program_kind_of(path).tests, e->tests);
         free(path);
