@@ -20,6 +20,8 @@ NUMBERED = re.compile(r"(?m)^#+ (\d+(?:\.\d+)*)[. ] *(.*)")
 NAMED = re.compile(r"(?m)^#+ (.*)\n<!-- section (\d+(?:\.\d+)*) -->$")
 SELECTION = re.compile(r"(?m)^(\d+)[ \t]+(.*)")
 WHOLE_PART = "PART="
+EARLY, CAPPED = "EARLY=", "CAPPED"  # these lines say what a step earns: step_points.py
+STEP_TITLE = re.compile(r"(?m)^### Step (\d+): (.*)")
 
 
 class Section(NamedTuple):
@@ -43,6 +45,12 @@ def steps(text: str) -> dict[int, str]:
     return {int(number): body for number, body in STEP.findall(text)}
 
 
+def step_labels(text: str) -> dict[int, str]:
+    """Maps each step's number to what a table calls the step."""
+    headings = STEP_TITLE.findall(text)
+    return {int(number): f"step {number}: {title}" for number, title in headings}
+
+
 def step_at(text: str, position: int) -> int:
     for step in STEP.finditer(text):
         if step.start() <= position < step.end():
@@ -64,11 +72,27 @@ def sections(text: str) -> dict[str, Section]:
 
 
 def selections(steps_file: str) -> dict[int, list[str]]:
-    """Maps each step to its lines in steps.txt, without their numbers."""
+    """Maps each step to the lines of steps.txt that select its command's tests."""
     by_step: dict[int, list[str]] = {}
     for number, text in SELECTION.findall(steps_file):
-        by_step.setdefault(int(number), []).append(text)
+        if not text.startswith(EARLY) and text != CAPPED:
+            by_step.setdefault(int(number), []).append(text)
     return by_step
+
+
+def early_tests(steps_file: str) -> dict[int, list[str]]:
+    """Maps a step to the texts that select later tests that pass from then on."""
+    by_step: dict[int, list[str]] = {}
+    for number, text in SELECTION.findall(steps_file):
+        if text.startswith(EARLY):
+            by_step.setdefault(int(number), []).append(text.removeprefix(EARLY))
+    return by_step
+
+
+def capped_steps(steps_file: str) -> set[int]:
+    """Returns the steps after which the code still gives a wrong answer."""
+    lines = SELECTION.findall(steps_file)
+    return {int(number) for number, text in lines if text == CAPPED}
 
 
 def with_shared_steps(own: str, guided: str) -> str:

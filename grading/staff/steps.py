@@ -5,8 +5,10 @@
 In a real handout, `make test STEP=N` must pass with only the steps up to N solved, both
 as in the reference and as in the sample `different`, with several seeds. It must fail
 once the mistake of the step's story is planted in the reference, which is the seeded
-bug with the field `Step: N`. The assignment's pages are checked first, without a run.
-STEP=0 checks only those. With BRIEF=1, as in CI, one step of one assignment runs.
+bug with the field `Step: N`. With the steps so far, `make points` must give the
+reference what the assignment's table promises. The assignment's pages are checked
+first, without a run. STEP=0 checks only those. With BRIEF=1, as in CI, one step of one
+assignment runs.
 
 The output ends in "N passed, N failed". The exit status is 1 if a check has failed, and
 2 after an invalid setting.
@@ -20,8 +22,8 @@ from typing import Any
 
 from grading.staff.bugs import rules, tables
 from grading.staff.samples import solutions
-from grading.support import processors, suites, workbench
-from handout import api, assignments, labs, outline, regions, tree
+from grading.support import processors, record, shares, suites, workbench
+from handout import api, assignments, labs, outline, regions, step_points, texts, tree
 
 PLACE = "build/steps"
 BRIEF_ASSIGNMENT, BRIEF_STEP = "2", 4
@@ -46,7 +48,8 @@ class Assignment:
         self.path = tree.text_path(self.number)
         self.text = tree.text_of(self.path)
         self.parts = tree.parts(self.number)
-        self.selections = outline.selections(tree.text_of(steps_file(name)))
+        self.steps_text = tree.text_of(steps_file(name))
+        self.selections = outline.selections(self.steps_text)
         self.written = reference.with_regions(self.number)
         self.bugs, malformed = tables.read(form or f"lab{number}")
         if malformed:
@@ -54,6 +57,10 @@ class Assignment:
 
     def command(self, step: int) -> str:
         return f"make test LAB={self.name} STEP={step}"
+
+    def part_of(self, step: int) -> str:
+        by_part = step_points.steps_of_parts(self.steps_text)
+        return next(part for part, steps in by_part.items() if step in steps)
 
     def mistakes(self, step: int) -> list[tables.Bug]:
         return [bug for bug in self.bugs if bug.step == str(step)]
@@ -173,10 +180,10 @@ class Student:
 
     def write_reference(self, step: int, bug: tables.Bug | None = None) -> None:
         """Solves the steps up to this one, and plants the bug if there is one."""
-        texts = {path: tree.text_of(path) for path in self.assignment.written}
+        code = {path: tree.text_of(path) for path in self.assignment.written}
         if bug is not None:
-            texts.update(tables.plant(bug))
-        solved = {path: self._solved(path, texts[path], step) for path in texts}
+            code.update(tables.plant(bug))
+        solved = {path: self._solved(path, code[path], step) for path in code}
         self._write(solved, f"step{step}{'-' + bug.id if bug else ''}")
 
     def write_sample(self, step: int) -> None:
@@ -197,6 +204,16 @@ class Student:
             goals.append(WITHOUT_PROCESSES)
         succeeded = suites.make(goals, self.log, processors.count(), self.top)
         return succeeded, list(suites.results(rows))
+
+    def grade(self, part: str) -> list[Row]:
+        """Runs `make points`. Returns a row for each run, and then the part's sum. One
+        part is enough: handout/stages.py checks that the others are full or empty."""
+        rows = f"{self.top}/build/points.jsonl"
+        if os.path.exists(rows):
+            os.remove(rows)
+        goals = ["points", f"LAB={self.assignment.name}", f"PART={part}"]
+        suites.make(goals, self.log, processors.count(), self.top)
+        return list(record.rows(rows))
 
 
 def faults_of_selection(
@@ -229,6 +246,46 @@ def faults_of_seeds(student: Student, step: int, seeds: Iterable[int]) -> Iterat
             return
         if seed == 1:
             yield from faults_of_selection(student.assignment, step, rows)
+
+
+def graded_tests(runs: list[Row]) -> list[Row]:
+    """Returns a row for each graded test: a run that has not passed, if it has one."""
+    by_title: dict[str, Row] = {}
+    for run in shares.with_points(runs):
+        title = f"{run['suite']}: {run['name']}"
+        if run["points"] > 0 and (title not in by_title or run["verdict"] != "pass"):
+            by_title[title] = run
+    return list(by_title.values())
+
+
+def surprises(tests: list[Row], expected: list[Row]) -> Iterator[str]:
+    """Names the tests that explain why a step's points are not as promised."""
+    for test in tests:
+        title = f"\"{test['suite']}: {test['name']}\""
+        if test["verdict"] == "pass" and test not in expected:
+            yield f"{title} passes, but no line such as {outline.EARLY} selects it"
+        elif test["verdict"] != "pass" and test in expected:
+            yield f"{title} should pass, but does not"
+
+
+def faults_of_points(student: Student, step: int) -> Iterator[str]:
+    assignment = student.assignment
+    part, steps_text = assignment.part_of(step), assignment.steps_text
+    student.write_reference(step)
+    rows = student.grade(part)
+    if not rows or "got" not in rows[-1]:
+        yield f"`make points` has no result ({student.log})"
+        return
+    tests, got = graded_tests(rows[:-1]), rows[-1]["got"]
+    of_steps = step_points.of_part(part, tests, steps_text)
+    promised = next(earned for earned in of_steps if earned.step == step)
+    print(f"part {part} after step {step}: promised {promised.so_far}, earned {got:g}")
+    if texts.step_row(promised, assignment.text) not in assignment.text:
+        yield "the table of points is out of date: `make texts` writes it again"
+    if got != promised.so_far:
+        yield f"`make points` gives {got:g}, not {promised.so_far} ({student.log})"
+        expected = step_points.passing_after(step, part, tests, steps_text)
+        yield from surprises(tests, expected)
 
 
 def faults_of_runs(student: Student, step: int) -> Iterator[str]:
@@ -280,7 +337,9 @@ def checks() -> Iterator[tuple[str, Iterator[str]]]:
         if steps:
             student = Student(assignment)
             for step in steps:
-                yield f"lab {name}, step {step}", faults_of_runs(student, step)
+                title = f"lab {name}, step {step}"
+                yield title, faults_of_runs(student, step)
+                yield f"{title}, points", faults_of_points(student, step)
 
 
 def main() -> int:

@@ -69,7 +69,8 @@ def hand_out():
     text = Path("../lab1/lab1-mapreduce/assignment.md").read_text()
     tests = Path("../lab1/lab1-mapreduce/graded-tests.md").read_text()
     assert "| each word is counted | safety | 18 |" in tests
-    assert "Part III" not in tests and "| hidden tests | 3 |" in text
+    assert "Part III" not in tests and "| hidden tests | 3 | 33 |" in text
+    assert "| step 1: map and reduce | 30 | 30 |" in text
     assert "40 (tests 30, hidden tests 3, style 7)" in text
     assert "All parts: 73 points, 3 of them for hidden" in text
     assert subprocess.run(["grep", "-rq", "a tilde", "../lab1"]).returncode

@@ -23,6 +23,7 @@ class Features(NamedTuple):
     sealed_results: bool  # UNIT_RESULT may be a descriptor
     searches: bool  # violations in small worlds cost points
     seeds_table: bool = False  # the page of graded tests lists the published seeds
+    step_points: bool = False  # steps.txt says what each step earns
     checked_build: bool = False  # the debug build has sanitized tests below checked/
 
 

@@ -7,7 +7,7 @@ import pytest
 from grading.staff import steps
 from grading.staff.samples import solutions
 from grading.staff.tests.builders import run
-from handout import api, outline, regions, texts, tree
+from handout import api, outline, regions, step_points, texts, tree
 
 PAGE = """# Lab 9: a store
 ## Part 9a: all of it
@@ -21,7 +21,13 @@ PAGE = """# Lab 9: a store
 #### Leases
 <!-- section 3.1 -->
 """
-STEPS = "# a comment\n1  core: Ann's view\n1\tsim: a ping\n2  PART=9a\n"
+STEPS = """# a comment
+1  core: Ann's view
+1\tsim: a ping
+2  PART=9a
+1  EARLY=core: a restart
+1  CAPPED
+"""
 CODE = """// SOLUTION BEGIN 9a step 1
 int first;
 // SOLUTION END
@@ -127,6 +133,58 @@ def test_a_steps_size_is_counted_from_its_regions():
     assert texts.size_line(3, files) == ""
 
 
+# --- what a step earns -------------------------------------------------------
+
+
+def graded(suite, name, points, **more):
+    common = {"part": "9a", "wrong_answer_cap": 75, "verdict": "pass"}
+    return common | {"suite": suite, "name": name, "points": points} | more
+
+
+def rows_of_9a(last_points):
+    """Step 1 runs the first test and the second's twin. The third passes early."""
+    return [
+        graded("lab9 core", "Ann's view", 1),
+        graded("lab9", "a ping", 2),
+        graded("lab9 core", "a restart", 3.5),
+        graded("lab9", "a backup", last_points, verdict="unsolved"),
+    ]
+
+
+def table_of(block):
+    return re.findall(r"(?m)^\| (.*) \|$", block)[1:]
+
+
+def test_a_step_earns_its_tests_and_those_that_pass_early():
+    hidden = graded("lab9 core", "a restart in secret", 4, hidden=True)
+    block = texts.points_by_step([*rows_of_9a(10), hidden], ["9a"], PAGE, STEPS)
+    assert table_of(block) == [
+        "**Part 9a** | **20.5** |",
+        "step 1: roles | 6.5 | 6.5",
+        "step 2: a backup | 10 | 16.5",
+        "hidden tests | 4 | 20.5",
+    ]
+    assert "most of part 9a in step 2." in " ".join(block.split())
+    assert "is capped" not in block
+
+
+@pytest.mark.parametrize("cap, earned", [(75, [6, 2]), (50, [4, 4]), (100, [6.5, 1.5])])
+def test_other_points_or_another_cap_change_what_a_step_earns(cap, earned):
+    rows = [row | {"wrong_answer_cap": cap} for row in rows_of_9a(1.5)]
+    assert [step.points for step in step_points.of_part("9a", rows, STEPS)] == earned
+    words = " ".join(texts.points_by_step(rows, ["9a"], PAGE, STEPS).split())
+    assert ("After step 1, part 9a is capped" in words) == (cap < 100)
+    assert "come late" not in words
+
+
+def test_only_a_guided_assignment_with_steps_for_each_part_lists_steps(lab):
+    (lab / "open/steps.txt").write_text(STEPS)
+    assert texts.guided_steps(f"{lab}/assignment.md", ["9a"]) == STEPS
+    assert not texts.guided_steps(f"{lab}/assignment.md", ["9a", "9b"])
+    assert not texts.guided_steps(f"{lab}/open/assignment.md", ["9a"])
+    assert not texts.guided_steps(f"{lab}/raft/assignment.md", ["9a"])
+
+
 # --- the check of the steps --------------------------------------------------
 
 
@@ -200,6 +258,30 @@ def test_a_step_must_pass_alone_and_fail_with_its_mistake(
 def test_a_step_must_pass_in_both_designs_with_each_seed(lab2, tmp_path, failing):
     student = ScriptedStudent(lab2, str(tmp_path / "log"), PASSES, FAILS, failing)
     assert f"seed {failing[1]} fails" in next(steps.faults_of_runs(student, 1))
+
+
+@pytest.mark.parametrize(
+    "verdicts, got, shown, fault",
+    [
+        ({}, 6.5, 6.5, ""),
+        ({}, 6.5, 3, "table of points is out of date"),
+        ({"a restart": "fail"}, 3, 6.5, '"lab9 core: a restart" should pass'),
+        ({"a backup": "pass"}, 16.5, 6.5, '"lab9: a backup" passes, but'),
+        ({}, None, 6.5, "no result"),
+    ],
+)
+def test_a_step_must_earn_what_the_table_promises(
+    lab2, tmp_path, verdicts, got, shown, fault
+):
+    lab2.steps_text = STEPS
+    lab2.text = f"{PAGE}| step 1: roles | {shown} | {shown} |\n"
+    runs = rows_of_9a(10)
+    for row in runs:
+        row["verdict"] = verdicts.get(row["name"], row["verdict"])
+    student = ScriptedStudent(lab2, str(tmp_path / "log"), PASSES, FAILS)
+    student.grade = lambda part: runs + ([{"part": part, "got": got}] if got else [])
+    faults = "\n".join(steps.faults_of_points(student, 1))
+    assert fault in faults and bool(faults) == bool(fault)
 
 
 def test_a_sample_is_cut_off_after_a_step():
