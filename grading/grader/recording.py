@@ -8,7 +8,6 @@ from grading.grader.intake.lab_releases import TOP, Lab
 from grading.grader.judging import judge
 from grading.results import declaration, failure_pages
 from grading.results.results import (
-    FreeFailure,
     Intake,
     Omission,
     Outcome,
@@ -113,12 +112,13 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         title=lab_title(lab.name, lab.root),
         sections=section_titles(lab.name, lab.root),
         steps=section_steps(lab.name, lab.root),
+        stub_steps=lab.stub_steps,
         release=lab.release,
         version=lab.course_version,
         safety_cap=lab.safety_cap,
         wrong_answer_cap=next((t.wrong_answer_cap for t in graded.tests), None),
         wrong_answers=wrong_answers_of(graded),
-        free_failures=[FreeFailure(**failure) for failure in graded.checked.free],
+        check_failures=graded.checked.failures,
         parts=parts_graded(lab, graded),
         code={
             path: data.decode(errors="surrogateescape")

@@ -2,7 +2,7 @@
 import dataclasses
 
 from grading.results import failure_pages
-from grading.results.results import Result, Run, Test
+from grading.results.results import CheckFailure, Result, Run, Test
 
 WITHHELD = "This test is hidden: its input and output are not shown."
 
@@ -43,6 +43,28 @@ def masked_run(run: Run, reveal: str) -> Run:
     return {**run, "block": "\n".join(lines)}
 
 
+def masked_failure(failure: CheckFailure, test: Test, reveal: str) -> CheckFailure:
+    """test: the renamed hidden test whose simulated run has failed."""
+    shown = dataclasses.replace(failure, test=f"{test.suite}: {test.name}", again="")
+    if reveal == "all":
+        return shown
+    return dataclasses.replace(shown, message=WITHHELD, output="")
+
+
+def masked_failures(
+    failures: list[CheckFailure], twins: dict[str, Test], reveal: str
+) -> list[CheckFailure]:
+    """A hidden test's failure in a check is left out unless it has a price.
+    twins: the renamed hidden tests, by the titles of their simulated forms."""
+    shown = []
+    for failure in failures:
+        if failure.test not in twins:
+            shown.append(failure)
+        elif failure.payer or failure.caps:
+            shown.append(masked_failure(failure, twins[failure.test], reveal))
+    return shown
+
+
 def masked(result: Result, reveal: str) -> Result:
     """reveal: one of term_settings.REVEAL."""
     hidden = [test for test in result.tests if test.hidden]
@@ -57,10 +79,10 @@ def masked(result: Result, reveal: str) -> Result:
     runs = [
         masked_run(run, reveal) if run["test"] in shown else run for run in result.runs
     ]
-    twins = {f"{test.suite} sim: {test.name}" for test in hidden}
+    twins = {f"{test.suite} sim: {test.name}": shown[test.title] for test in hidden}
     return dataclasses.replace(
         result,
-        free_failures=[f for f in result.free_failures if f.test not in twins],
+        check_failures=masked_failures(result.check_failures, twins, reveal),
         runs=runs,
         notes=notes,
         hidden_log="",

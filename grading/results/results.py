@@ -17,7 +17,7 @@ import sys
 import typing
 
 from grading.formats import datetimes, submission_names
-from grading.results import declaration, released
+from grading.results import declaration, released, released_findings
 from grading.results.declaration import Published
 from grading.support import findings
 from grading.support.errors import Fatal
@@ -79,14 +79,22 @@ class WrongAnswer:
 
 
 @dataclasses.dataclass
-class FreeFailure:
-    """A failed run of a check that has cost no points."""
+class CheckFailure:
+    """A failed run of a check. Reports show these; the points follow from the outcomes
+    and the wrong answers alone."""
 
     part: str
     test: str  # the title of the simulated test
-    message: str
-    again: str  # the command that repeats it
-    why: str
+    why: str  # the finding, as a clause
+    message: str = ""
+    again: str = ""  # the command that repeats it
+    output: str = ""  # a sanitizer's report
+    # Versions up to 10.0 did not always store these two.
+    finding: str = ""
+    step: str = ""  # the name of a findings.Step
+    # The title of the graded test whose points it costs, though that test has passed.
+    payer: str = ""
+    caps: bool = False  # it is also among the wrong answers
 
 
 @dataclasses.dataclass
@@ -195,8 +203,11 @@ class Result(Intake):
     sections: dict[str, str] = dataclasses.field(default_factory=dict)
     # The step of each section, if the assignment cites its rules by step and name.
     steps: dict[str, int] = dataclasses.field(default_factory=dict)
-    # Stored since version 9.0. Those of graded tests are among the runs.
-    free_failures: list[FreeFailure] = dataclasses.field(default_factory=list)
+    # The step in which students write each function, by a text such as "2b clerk_run".
+    stub_steps: dict[str, int] = dataclasses.field(default_factory=dict)
+    # A test that has lost its points in its own published seeds has an ordinary failed
+    # run instead.
+    check_failures: list[CheckFailure] = dataclasses.field(default_factory=list)
 
     def citation(self, section: str) -> str:
         """Returns a phrase that leads a student to this section of the assignment."""
@@ -336,6 +347,8 @@ def from_json(row: dict[str, typing.Any]) -> Result:
         raise KeyError(min(missing))
     if "omitted" not in row:  # a grader before version 7.0 has stored it
         released.convert(row)
+    if "check_failures" not in row:  # a grader up to version 10.0
+        row = released_findings.converted(row)
     if not row.get("seen"):  # earlier releases stored only the time of the grading
         row = row | {"seen": [datetimes.seconds(row.get("graded", ""))] * 2}
     result = declaration.read(Result, row)
@@ -428,7 +441,7 @@ def load(out: str, lab: str) -> dict[str, Result]:
 
 def brief_run(run: Run) -> Run:
     """Returns the first line of each field that the class's reports show."""
-    fields = ("test", "attempt", "verdict", "message")
+    fields = ("test", "part", "attempt", "verdict", "finding", "message", "again")
     return {field: run.get(field, "").partition("\n")[0] for field in fields}
 
 

@@ -14,8 +14,7 @@ import textwrap
 
 from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.reports import compiler_errors, doubts, outcomes
-from grading.gradebook.scoring import points
+from grading.gradebook.reports import check_findings, compiler_errors, doubts, outcomes
 from grading.gradebook.scoring.points import Score
 from grading.results import hidden_tests, identical
 from grading.results.results import Result
@@ -46,7 +45,7 @@ def failed_test_names(result: Result) -> list[str]:
 
 def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
     """Returns a student's feedback as lines: the total, the points by part, the failed
-    tests, the overrides and the notes."""
+    tests, the overrides, and the notes, which begin with the checks' findings."""
     # Removes the details of hidden tests that the setting `reveal` keeps secret.
     result = hidden_tests.masked(result, book.reveal)
     lines = [f"{outcomes.points_of_maximum(score.total, score.maximum)} points"]
@@ -56,7 +55,7 @@ def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
             + outcomes.points_of_maximum(score.parts[part], maximum)
             for part, maximum in score.part_maximums.items()
         ]
-    failed = failed_test_names(result)
+    failed = failed_test_names(check_findings.observe(result, score).result)
     if failed:
         listing = first(failed, FAILED_TESTS_MAX)  # such as "a, b and 3 more"
         lines.append(f"not passed: {listing}")
@@ -68,15 +67,16 @@ def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
             lines.append(
                 f"{test.name}: set to {override.points_text} points: {override.reason}"
             )
+    score = doubts.score_for_student(book, result, score)
     notes = [
         note
-        for note in points.notes(result, doubts.score_for_student(book, result, score))
+        for note in check_findings.notes(result, score)
         if not identical.is_private(note)
     ]
     return [clean(line) for line in lines] + notes
 
 
-def failure_lines(book: Book, result: Result) -> list[str]:
+def failure_lines(book: Book, result: Result, score: Score) -> list[str]:
     """Returns what a report says about the first failures: each one's message, and the
     command that repeats it."""
     result = book.masked_result(result)
@@ -84,9 +84,11 @@ def failure_lines(book: Book, result: Result) -> list[str]:
         return []  # nothing was handed in, or it could not be read
     if not result.built:
         return [compiler_errors.summarize_build_log(result.build_log)]
+    result, _, findings = check_findings.observe(result, score)
     failures = [
-        (answer.test, answer.message, answer.again)
-        for answer in outcomes.caps_from_checks(result)
+        (finding.first.test, finding.details, finding.first.again)
+        for finding in findings
+        if finding.is_defect or not finding.is_free
     ]
     for test in outcomes.failures_to_explain(result):
         run = result.run_of(test)
@@ -110,5 +112,6 @@ def worksheet_comment(
     """
     lines = feedback_lines(book, result, score)
     if replaces_report:
-        lines += [" ".join(clean(line).split()) for line in failure_lines(book, result)]
+        failures = failure_lines(book, result, score)
+        lines += [" ".join(clean(line).split()) for line in failures]
     return html.escape("; ".join(filter(None, lines)), quote=False)

@@ -14,7 +14,8 @@ import os
 import re
 
 from grading.gradebook.ledger.book import Book, ScoredResult
-from grading.gradebook.reports import doubts
+from grading.gradebook.reports import check_findings, doubts
+from grading.gradebook.reports.check_findings import Finding
 from grading.gradebook.scoring.points import format_number
 from grading.results.results import Result, Test
 from grading.support import disk_space
@@ -68,14 +69,25 @@ def compiler_errors(result: Result) -> list[str]:
     ]
 
 
+def warning_of(finding: Finding) -> str:
+    """Returns the annotation for a finding that has cost no points."""
+    message = escape_message(finding.explanation[:TEXT_MAX])
+    return f"::warning title={escape_property(finding.title)}::{message}"
+
+
 def annotations(scored: ScoredResult) -> list[str]:
     """Returns the workflow commands that show a submission's errors."""
-    result, _ = scored
+    result, _, findings = check_findings.observe(*scored)
     if not result.built:
         errors = compiler_errors(result)
         if errors:
             return errors
-    failed = failures(result)
+    failed = [
+        (finding.title, finding.explanation)
+        for finding in findings
+        if not finding.is_free
+    ]
+    failed += failures(result)
     lines = [
         f"::error title={escape_property(name)}::"
         + escape_message(message[:TEXT_MAX] or name)
@@ -85,12 +97,21 @@ def annotations(scored: ScoredResult) -> list[str]:
     if omitted_count > 0:
         title = f"{omitted_count} more tests failed"
         lines.append(f"::error title={title}::see the summary of this step")
-    return lines
+    return lines + [warning_of(finding) for finding in findings if finding.is_free]
+
+
+def row_of_finding(finding: Finding) -> str:
+    """Returns the row of the summary's table for a finding of the checks."""
+    text = escape_markdown(finding.title)
+    if finding.first.again:
+        text += f"<br>{escape_markdown(finding.first.again)}"
+    part = escape_markdown(finding.first.part)
+    return f"| {part} | {text} | {escape_markdown(finding.price)} |"
 
 
 def markdown_summary(scored: ScoredResult) -> str:
     """Returns a submission's points as a Markdown table."""
-    result, score = scored
+    result, score, findings = check_findings.observe(*scored)
     total = (
         f"{format_number(score.total, '?')} of {format_number(score.maximum)} points"
     )
@@ -101,6 +122,7 @@ def markdown_summary(scored: ScoredResult) -> str:
         "",
         "| part | test | points |",
         "|---|---|--:|",
+        *map(row_of_finding, findings),
     ]
     messages = dict(failures(result))
     for test in result.tests:

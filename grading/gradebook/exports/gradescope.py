@@ -3,16 +3,19 @@
 `grade export LAB gradescope` writes one such file for each submission. The course's own
 Gradescope autograder (commands/autograde.py) uses this module too.
 
-Gradescope adds up the tests' scores; the field `score` replaces that sum after an
-override or a late penalty. If the grade is in doubt, the file has no scores, and
-Gradescope shows the submission to the instructor as a failed run.
+A finding of the checks, such as a data race, is listed before the tests, with a
+negative score. Gradescope adds up the scores; the field `score` replaces that sum after
+a finding, a cap, an override or a late penalty. If the grade is in doubt, the file has
+no scores, and Gradescope shows the submission to the instructor as a failed run.
 """
 import json
 import typing
 
 from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.reports import compiler_errors, doubts
+from grading.gradebook.reports import check_findings, compiler_errors, doubts
+from grading.gradebook.reports.check_findings import Finding
+from grading.gradebook.reports.markup import capitalize
 from grading.gradebook.reports.student_page import LISTED_MAX
 from grading.gradebook.scoring.points import Score, format_number, notes
 from grading.results.results import Result, Test
@@ -56,6 +59,18 @@ def entry_of_test(result: Result, score: Score, test: Test) -> dict[str, typing.
     }
 
 
+def entry_of_finding(finding: Finding) -> dict[str, typing.Any]:
+    """Returns the entry for a finding of the checks, which is listed as a test."""
+    entry = {
+        "name": clean(capitalize(finding.title)),
+        "score": finding.change,
+        "max_score": 0,
+        "output": clean(finding.explanation)[:OUTPUT_MAX],
+        "tags": [finding.first.part],
+    }
+    return entry if finding.is_free else entry | {"status": "failed"}
+
+
 def entry_of_manual_item(score: Score, item: str) -> dict[str, typing.Any]:
     """Returns the entry for an item that is graded by hand, which is listed as a
     test."""
@@ -87,6 +102,7 @@ def overview(result: Result, score: Score) -> str:
 
 def results_json(result: Result, score: Score) -> bytes:
     """Returns one submission's results.json."""
+    result, score, findings = check_findings.observe(result, score)
     fields: dict[str, typing.Any] = {
         "output": overview(result, score),
         "output_format": "text",
@@ -99,11 +115,12 @@ def results_json(result: Result, score: Score) -> bytes:
     if score.total is None or score.doubt:
         fields["output"] += "\nThis submission has no final points yet"
     else:
-        fields["tests"] = [entry_of_test(result, score, test) for test in result.tests]
+        fields["tests"] = [entry_of_finding(finding) for finding in findings]
+        fields["tests"] += [entry_of_test(result, score, test) for test in result.tests]
         fields["tests"] += [
             entry_of_manual_item(score, item) for item in score.manual_items
         ]
-        if score.changes or score.remarks:
+        if findings or score.changes or score.remarks:
             fields["score"] = float(format_number(score.total))
     return json.dumps(fields, indent=1).encode()
 

@@ -2,7 +2,8 @@
 
 A failed test is a `failure`, one that was not judged an `error`, and one that
 was not run `skipped`. A test that passed when it was repeated has a
-`flakyFailure`. If the grade is in doubt, the suite's output says so.
+`flakyFailure`. If the grade is in doubt, the suite's output says so. A finding of the
+checks, such as a data race, is a case of its own, which fails if it has a price.
 
 A test may have several *runs*, and result.run_of() returns the one that decided its
 outcome. A run has a "verdict", a short "message", and the full output in "block".
@@ -10,7 +11,8 @@ outcome. A run has a "verdict", a short "message", and the full output in "block
 import xml.etree.ElementTree as ET
 
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.reports import doubts
+from grading.gradebook.reports import check_findings, doubts
+from grading.gradebook.reports.check_findings import Finding
 from grading.gradebook.scoring.points import Score
 from grading.results.results import Result, Test
 from grading.support.text import clean
@@ -55,9 +57,23 @@ def add_outcome(case: ET.Element, result: Result, test: Test) -> None:
     element.text = xml_text(run["block"]) if run else ""
 
 
+def case_of_finding(finding: Finding) -> ET.Element:
+    """Returns the <testcase> for a finding of the checks."""
+    case = ET.Element("testcase", name=xml_text(finding.title), classname="checks")
+    if finding.is_free:
+        element = ET.SubElement(case, "system-out")
+    else:
+        element = ET.SubElement(
+            case, "failure", message=xml_text(finding.price), type="fail"
+        )
+    element.text = xml_text(finding.explanation)
+    return case
+
+
 def junit_xml(result: Result, score: Score) -> bytes:
     """Returns one submission's XML file."""
-    cases = []
+    result, score, findings = check_findings.observe(result, score)
+    cases = [case_of_finding(finding) for finding in findings]
     for test in result.tests:
         seconds = sum(run["seconds"] for run in result.runs_of(test))
         case = ET.Element(

@@ -1,6 +1,7 @@
 """Shows one deadline's grades to students and instructors. commands/report.py calls it.
 
     student_page.py    a student's report, with student_summary.py and outcomes.py
+    check_findings.py  what the checks have found, for all reports and exports
     class_page.py      the instructor's overview, with needs_attention.py and
                        class_failures.py
     gradebook_csv.py   the grades for a spreadsheet

@@ -1,17 +1,20 @@
 """Renders the sections of the instructor's index.html that show where a class failed.
 
 "Tests that most of the class failed" points at a hard topic, or at a faulty test.
+"Found by the checks" has data races, memory errors and failed searches.
 "Similar failures" groups the submissions that fail a test with the same message.
 
-`results` always has the test results of each submission that counts. `outcome.word` is
-a test's status, such as "pass", "fail" or "not run".
+`results` always has the test results of each submission that counts, as
+check_findings.observe() returns them. `outcome.word` is a test's status, such as
+"pass", "fail" or "not run".
 """
 import collections
 import re
 import typing
 
 from grading.gradebook.reports import outcomes
-from grading.gradebook.reports.markup import escaped, progress_bar
+from grading.gradebook.reports.check_findings import Observed
+from grading.gradebook.reports.markup import capitalize, escaped, progress_bar
 from grading.gradebook.reports.report_links import report_links
 from grading.results.results import Result, Test
 
@@ -24,6 +27,7 @@ class PassRate(typing.NamedTuple):
     """How many submissions passed a test."""
 
     test: Test
+    place: str  # in the assignment
     passed: int
     judged: int  # the submissions that either passed or failed it
 
@@ -36,7 +40,9 @@ class PassRate(typing.NamedTuple):
 def pass_rates(results: list[Result]) -> list[PassRate]:
     """Returns the pass rate of each test, in the order of the assignment."""
     tests = {
-        test.title: test for result in results for test in outcomes.in_order(result)
+        test.title: (test, outcomes.place_of(result, test))
+        for result in results
+        for test in outcomes.in_order(result)
     }
     counts = collections.Counter(
         (title, outcome.word)
@@ -44,18 +50,16 @@ def pass_rates(results: list[Result]) -> list[PassRate]:
         for title, outcome in result.outcomes.items()
     )
     rates = []
-    for title, test in tests.items():
+    for title, (test, place) in tests.items():
         passed, failed = counts[title, "pass"], counts[title, "fail"]
-        rates.append(PassRate(test, passed, judged=passed + failed))
+        rates.append(PassRate(test, place, passed, judged=passed + failed))
     return rates
 
 
 def pass_rate_row(rate: PassRate) -> str:
     """Renders a test's row. In a sortable table, a cell is sorted by its data-key."""
-    test, passed, judged = rate
-    place, test_name = f"part {escaped(test.part)}", escaped(test.name)
-    if test.section:
-        place += f", section {escaped(test.section)}"
+    passed, judged = rate.passed, rate.judged
+    place, test_name = escaped(rate.place), escaped(rate.test.name)
     sort_key = f'data-key="{rate.share:.3f}"'
     return (
         f'<tr><td data-key="{test_name}">{test_name}</td>'
@@ -91,6 +95,28 @@ def render_hard_tests(results: list[Result]) -> list[str]:
         f'<section id="hard"><h2>Tests that most of the class failed</h2>{text}',
         '</section><details class="all-tests"><summary>All tests</summary>'
         f"{pass_rate_table(all_rates)}</details>",
+    ]
+
+
+def render_findings(submissions: list[Observed]) -> list[str]:
+    """Renders each kind of finding with the submissions that have it, the most common
+    first. The table of students has the places and the prices."""
+    groups = collections.defaultdict(list)
+    for result, _, findings in submissions:
+        for kind in dict.fromkeys(finding.kind for finding in findings):
+            groups[kind].append(result)
+    if not groups:
+        return []
+    kinds = sorted(groups, key=lambda kind: -len(groups[kind]))
+    rows = "".join(
+        f"<tr><td>{escaped(capitalize(kind))}</td>"
+        f"<td>{report_links(groups[kind])}</td></tr>"
+        for kind in kinds
+    )
+    return [
+        '<section id="checks"><h2>Found by the checks</h2>',
+        "<table><thead><tr><th>finding</th><th>students</th></tr></thead>"
+        f"<tbody>{rows}</tbody></table></section>",
     ]
 
 

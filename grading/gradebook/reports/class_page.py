@@ -1,8 +1,8 @@
 """Renders index.html, the instructor's overview of one deadline.
 
 From top to bottom, the page has statistics, what needs attention (needs_attention.py),
-the hardest tests (class_failures.py), a table of the students, and the history of the
-grading. Start reading at render_class_page().
+the hardest tests and the checks' findings (class_failures.py), a table of the students,
+and the history of the grading. Start reading at render_class_page().
 
 A Book has the deadline's grades. A ScoredResult is a submission's (result, score).
 Points are "in doubt" if they are withheld until the instructor acts.
@@ -18,8 +18,9 @@ from pathlib import Path
 from grading.formats import datetimes
 from grading.formats.people import letters
 from grading.gradebook.ledger.book import Book, ScoredResult
-from grading.gradebook.reports import class_remarks, doubts, outcomes
+from grading.gradebook.reports import check_findings, class_remarks, doubts, outcomes
 from grading.gradebook.reports.class_failures import (
+    render_findings,
     render_hard_tests,
     render_similar_failures,
 )
@@ -345,13 +346,19 @@ def render_class_page(book: Book) -> bytes:
                 grade.excused for grade in book.grades_by_submission[result.name]
             )
         ]
+        scores = {result.name: score for result, score in scored}
+        submissions = [
+            check_findings.observe(result, scores[result.name]) for result in results
+        ]
+        tested = [submission.result for submission in submissions]
         body += [
             *render_statistics(counted),
             *render_needs_attention(book),
-            *render_hard_tests(results),
+            *render_hard_tests(tested),
+            *render_findings(submissions),
             "<h2>Students</h2>",
             student_table(book, scored),
-            *render_similar_failures(results),
+            *render_similar_failures(tested),
             "<h2>Grading history</h2>",
             grading_history(results),
             replaced_attempts(book),

@@ -8,7 +8,7 @@ import csv
 import io
 
 from grading.gradebook.ledger.book import Book, ScoredResult
-from grading.gradebook.reports import doubts
+from grading.gradebook.reports import check_findings, doubts
 from grading.gradebook.reports.table_columns import (
     common_maximum,
     needs_blank_row,
@@ -91,7 +91,9 @@ def rows_of_submission(
         grade for grade in book.grades_by_submission[result.name] if not grade.excused
     ]
     attempt = book.counted_attempt(result).attempt
-    notes = points.notes(result, doubts.score_for_instructor(book, result, score))
+    notes = check_findings.notes(
+        result, doubts.score_for_instructor(book, result, score)
+    )
     # If a team's members get different points, each group of them has its own copy of
     # the attempt. The copy's notes already name the uploader.
     if attempt.copied_for:

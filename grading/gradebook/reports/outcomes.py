@@ -10,8 +10,8 @@ A test may have several *runs*. Each is a dictionary with these fields, among ot
     "again"     the command that repeats the run
 
 A test's *twin* is the same test in the simulator. A *check*, such as the memory check,
-runs after the tests and gives no points. A wrong answer *caps* its part at a percentage
-of the points. A *free* failure has cost no points.
+runs after the tests and gives no points; check_findings.py has its *findings*. A *free*
+failure has cost no points.
 """
 import collections
 import enum
@@ -20,20 +20,22 @@ import re
 import textwrap
 from collections.abc import Iterator
 
-from grading.gradebook.reports import compiler_errors
+from grading.gradebook.reports import compiler_errors, missing_code
+from grading.gradebook.reports.check_findings import Finding, Observed
 from grading.gradebook.reports.markup import badge, capitalize, escaped
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.overrides import AppliedOverrides, Override
 from grading.gradebook.scoring.points import Score, format_number
 from grading.results import failure_pages
-from grading.results.results import FreeFailure, Result, Run, Test, WrongAnswer
+from grading.results.results import CheckFailure, Result, Run, Test
 from grading.support.text import plural
 
-NO_CAP = 100  # percent; the term has turned the cap for wrong answers off
 GIST_MAX = 160  # characters of a message, in a folded failure
 # Advice that is removed from a test's output. It is meant for students' machines; the
 # grader retries when idle.
 OVERLOADED = re.compile(r"\n *the machine is overloaded:[^()]*\(try\s+J=1\)")
+# The line of a test's output that has the command, unless the command is wrapped.
+AGAIN = re.compile(r"(?m)^ *again +(make .*[^\\\n])$")
 
 
 class State(enum.Enum):
@@ -69,14 +71,18 @@ def state_of(result: Result, test: Test) -> State:
 
 
 def in_order(result: Result) -> list[Test]:
-    """Sorts the tests as the assignment does: by part and step, and 2.9 before 2.10."""
+    """Sorts the tests as the assignment does: by part and step, and within a step in
+    the order of its rules. Without steps, section 2.9 comes before 2.10."""
     parts = [*result.parts, *(test.part for test in result.tests)]
+    positions = {section: position for position, section in enumerate(result.steps)}
 
-    def sort_key(test: Test) -> tuple[int, bool, int, list[int], str]:
+    def sort_key(test: Test) -> tuple[int, bool, int, int, list[int], str]:
         numbers = [int(digits) for digits in re.findall(r"\d+", test.section)]
         step = result.steps.get(test.section, 0)
+        position = positions.get(test.section, 0)
+        part = parts.index(test.part)
         # Within a part, tests without a section number come last.
-        return parts.index(test.part), not numbers, step, numbers, test.section
+        return part, not numbers, step, position, numbers, test.section
 
     return sorted(result.tests, key=sort_key)
 
@@ -107,12 +113,12 @@ def failures_to_explain(result: Result) -> list[Test]:
     return sorted(tests, key=sort_key)
 
 
-def caps_from_checks(result: Result) -> list[WrongAnswer]:
-    """Returns the wrong answers that cap a part's points, but were not found by a test
-    with points."""
-    if result.wrong_answer_cap == NO_CAP:
-        return []
-    return [answer for answer in result.wrong_answers if answer.message or answer.again]
+def command_of(result: Result, test: Test) -> str:
+    """Returns the command that repeats a test's failure; "" if its output has none."""
+    run = result.run_of(test)
+    assert run is not None
+    match = AGAIN.search(run["block"])
+    return match[1] if match else ""
 
 
 def failed_runs(result: Result, test: Test) -> list[Run]:
@@ -135,24 +141,10 @@ def flaky_tests(result: Result) -> list[Test]:
     ]
 
 
-def free_check_failures(result: Result) -> list[FreeFailure]:
-    """Returns the checks' failures that cost nothing, and that no test's card shows."""
-    shown_commands = {run.get("again") for run in result.runs}
-    failures = [
-        free for free in result.free_failures if free.again not in shown_commands
-    ]
-    if result.wrong_answer_cap == NO_CAP:
-        failures += [
-            FreeFailure(**vars(answer))
-            for answer in result.wrong_answers
-            if answer.again and answer.again not in shown_commands
-        ]
-    return failures
-
-
-def has_free_failures(result: Result) -> bool:
+def has_free_failures(observed: Observed) -> bool:
     """Returns whether the report has the section on failures that cost nothing."""
-    return bool(flaky_tests(result) or free_check_failures(result))
+    has_free_finding = any(finding.is_free for finding in observed.findings)
+    return has_free_finding or bool(flaky_tests(observed.result))
 
 
 # --- phrases -----------------------------------------------------------------
@@ -161,6 +153,22 @@ def has_free_failures(result: Result) -> bool:
 def points_of_maximum(earned: float | None, maximum: float) -> str:
     """Formats points as "7 of 10"."""
     return f"{format_number(earned, '?')} of {format_number(maximum)}"
+
+
+def format_change(change: float | None) -> str:
+    """Formats a change in points with its sign; an unknown one as "?"."""
+    if change is None:
+        return "?"
+    if change == 0:
+        return ""
+    return f"+{format_number(change)}" if change > 0 else f"−{format_number(-change)}"
+
+
+def place_of(result: Result, test: Test) -> str:
+    """Returns a phrase with a test's part, and its rule as the assignment names it."""
+    if not test.section:
+        return f"part {test.part}"
+    return f"part {test.part}, {result.citation(test.section)}"
 
 
 def signature_of(override: Override) -> str:
@@ -190,12 +198,31 @@ def link_to_output(result: Result, test: Test) -> str:
     return f'<a href="#{card_id(result, test)}">{escaped(test.name)}</a>'
 
 
+def finding_id(observed: Observed, finding: Finding) -> str:
+    """Returns the HTML id of a finding's card."""
+    return f"f{observed.findings.index(finding) + 1}"
+
+
+def link_to_finding(observed: Observed, finding: Finding, text: str = "") -> str:
+    """Renders a link to a finding's card; `text` defaults to its title."""
+    label = escaped(text or capitalize(finding.title))
+    return f'<a href="#{finding_id(observed, finding)}">{label}</a>'
+
+
+def state_label(result: Result, test: Test) -> str:
+    """Returns a test's state in words, which for unwritten code name its step."""
+    state = state_of(result, test)
+    if state is State.UNWRITTEN and (step := missing_code.stub_of(result, test).step):
+        return f"stopped at step {step}"
+    return state.value
+
+
 def verdict_tag(result: Result, test: Test) -> str:
     """Renders the tag that says how a test ended."""
     state, run = state_of(result, test), result.run_of(test)
     if state is State.FAILED and run is not None and run["verdict"] == "timeout":
         return badge("timed out", state.tone)
-    return badge(state.value, state.tone)
+    return badge(state_label(result, test), state.tone)
 
 
 def facts_about(result: Result, test: Test, applied: AppliedOverrides) -> str:
@@ -237,27 +264,57 @@ def code_block(text: str, css_class: str = "") -> str:
     return f'<pre{attribute} tabindex="0">{escaped(text)}</pre>'
 
 
-def gist_of(run: Run) -> str:
+def gist_of(message: str) -> str:
     """Returns the beginning of a run's message, in one line."""
-    first_line = compiler_errors.without_host_details(run["message"].partition("\n")[0])
+    first_line = compiler_errors.without_host_details(message.partition("\n")[0])
     return textwrap.shorten(first_line, GIST_MAX, placeholder=" …")
 
 
-def check_card(name: str, failure: WrongAnswer | FreeFailure, is_open: bool) -> str:
-    """Renders the card for a failed run of a check."""
-    body = f'<p class="dim">{escaped(failure.test)}</p>'
-    body += code_block(compiler_errors.without_host_details(failure.message))
-    if failure.again:
+def other_runs_list(runs: list[CheckFailure]) -> str:
+    """Renders further runs of a finding; "" if there is none."""
+    items = []
+    for run in runs:
+        message = compiler_errors.without_host_details(run.message.partition("\n")[0])
+        command = code_block(run.again) if run.again else ""
+        items.append(f"<li>{escaped(run.test)}: {escaped(message)}{command}</li>")
+    return f"<p>Other runs that failed:</p><ul>{''.join(items)}</ul>" if items else ""
+
+
+def price_sentences(finding: Finding) -> str:
+    """Renders which tests' points a finding costs."""
+    return " ".join(
+        f"Part {escaped(payer.part)} loses the points of “{escaped(payer.name)}”, "
+        "although that test has passed."
+        for payer, _ in finding.deductions
+    )
+
+
+def finding_card(observed: Observed, finding: Finding) -> str:
+    """Renders the card for a finding of the checks. It is open if it has a price."""
+    first, others = finding.first, len(finding.runs) - 1
+    found_in = f"Part {escaped(first.part)}, found in “{escaped(first.test)}”"
+    if others:
+        found_in += f" and in {plural(others, 'other run')}"
+    body = f'<p class="dim">{found_in}</p>'
+    if finding.details:
+        body += code_block(finding.details)
+    if first.again:
         body += "<p>This command repeats the run, and explains it:</p>"
-        body += code_block(failure.again)
-    summary = f"<strong>Part {escaped(failure.part)}: {escaped(failure.why)}</strong>"
-    return folding_card(name, summary, body, is_open)
+        body += code_block(first.again)
+    body += other_runs_list(finding.other_runs())
+    if finding.deductions:
+        body += f'<p class="dim">{price_sentences(finding)}</p>'
+    tag = badge(finding.price, "warn" if finding.is_free else "bad")
+    summary = f'<span class="n">{tag}</span>'
+    summary += f"<strong>{escaped(capitalize(finding.title))}</strong>"
+    name = finding_id(observed, finding)
+    return folding_card(name, summary, body, is_open=not finding.is_free)
 
 
 def describe_run(run: Run) -> str:
     """Returns a failed run's seed and the beginning of its message."""
     place = "In the simulation, seed" if run["attempt"] == "twin" else "Seed"
-    return f"{place} {run.get('seed', '?')}: {gist_of(run)}"
+    return f"{place} {run.get('seed', '?')}: {gist_of(run['message'])}"
 
 
 def other_failures_list(runs: list[Run], shown: Run) -> str:
@@ -282,9 +339,7 @@ def failure_card(
     failed, state = failed_runs(result, test), state_of(result, test)
     run = failed[0] if state is State.PASSED else result.run_of(test)
     assert run is not None
-    place = f"Part {escaped(test.part)}"
-    if test.section:
-        place += f", {escaped(result.citation(test.section))}"
+    place = escaped(capitalize(place_of(result, test)))
     body = f'<p class="dim">{place}</p><p>{facts_about(result, test, applied)}</p>'
     if state is State.NOT_JUDGED:
         body += (
@@ -298,28 +353,32 @@ def failure_card(
     body += other_failures_list(failed, shown=run)
     summary = f'<span class="n">{verdict_tag(result, test)}</span>'
     summary += f"<strong>{escaped(test.name)}</strong>"
-    summary += f'<span class="gist">{escaped(gist_of(run))}</span>'
+    summary += f'<span class="gist">{escaped(gist_of(run["message"]))}</span>'
     return folding_card(card_id(result, test), summary, body, is_open)
 
 
-def failures_section(result: Result, applied: AppliedOverrides) -> list[str]:
+def failures_section(observed: Observed, applied: AppliedOverrides) -> list[str]:
     """Renders the section "What went wrong"; [] if nothing did."""
+    result = observed.result
     cards = [
-        check_card(f"cap{position}", answer, is_open=True)
-        for position, answer in enumerate(caps_from_checks(result), 1)
+        finding_card(observed, finding)
+        for finding in observed.findings
+        if not finding.is_free
     ]
     for position, test in enumerate(failures_to_explain(result)):
         cards.append(failure_card(result, test, applied, is_open=position == 0))
     return ["<h2>What went wrong</h2>", *cards] if cards else []
 
 
-def free_failures_section(result: Result, applied: AppliedOverrides) -> list[str]:
+def free_failures_section(observed: Observed, applied: AppliedOverrides) -> list[str]:
     """Renders the failures that have cost no points; [] if there is none."""
-    if not has_free_failures(result):
+    if not has_free_failures(observed):
         return []
+    result = observed.result
     section = ['<h2 id="free">Failures that cost no points</h2>']
-    for position, failure in enumerate(free_check_failures(result), 1):
-        section.append(check_card(f"free{position}", failure, is_open=False))
+    for finding in observed.findings:
+        if finding.is_free:
+            section.append(finding_card(observed, finding))
     if flaky := flaky_tests(result):
         section.append(
             "<p>These tests failed, and then passed when they were repeated. The cause "
@@ -343,6 +402,12 @@ def points_of_tests(tests: list[Test], score: Score) -> str:
     return points_of_maximum(earned, maximum)
 
 
+def in_order_of_states(tag: tuple[State, str]) -> tuple[int, int, str]:
+    """Sorts the tags of a section, and "step 9" before "step 10"."""
+    state, label = tag
+    return list(State).index(state), len(label), label
+
+
 def section_table(
     result: Result, tests: list[Test], applied: AppliedOverrides, score: Score
 ) -> str:
@@ -353,11 +418,12 @@ def section_table(
         title = f"Step {result.steps[name]}: {result.sections[name]}"
     elif name in result.sections:
         title = f"{name} {result.sections[name]}"
-    counts = collections.Counter(state_of(result, test) for test in tests)
+    counts = collections.Counter(
+        (state_of(result, test), state_label(result, test)) for test in tests
+    )
     tags = [
-        badge(f"{counts[state]} {state.value}", state.tone)
-        for state in State
-        if counts[state]
+        badge(f"{counts[state, label]} {label}", state.tone)
+        for state, label in sorted(counts, key=in_order_of_states)
     ]
     rows = "".join(
         f"<tr><td>{link_to_output(result, test)}<br>"
@@ -374,10 +440,19 @@ def section_table(
     )
 
 
-def all_tests_section(
-    result: Result, applied: AppliedOverrides, score: Score
-) -> Iterator[str]:
+def deduction_lines(observed: Observed, part: str) -> Iterator[str]:
+    """Yields a line for each finding that the part has paid for."""
+    for finding in observed.findings:
+        if change := format_change(finding.change_in(part)):
+            yield (
+                f'<p class="deduction"><span class="n">{change}</span>'
+                f"{link_to_finding(observed, finding, capitalize(finding.kind))}</p>"
+            )
+
+
+def all_tests_section(observed: Observed, applied: AppliedOverrides) -> Iterator[str]:
     """Yields the HTML of "All tests", grouped by part and then by section."""
+    result, score, _ = observed
     if result.tests:
         yield '<h2 id="tests">All tests</h2>'
     for part, group in itertools.groupby(in_order(result), lambda test: test.part):
@@ -388,3 +463,4 @@ def all_tests_section(
         )
         for _, section_tests in itertools.groupby(tests, lambda test: test.section):
             yield section_table(result, list(section_tests), applied, score)
+        yield from deduction_lines(observed, part)

@@ -17,6 +17,7 @@ from grading.formats.file_tree import first
 from grading.formats.people import letters
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.reports import (
+    check_findings,
     compiler_errors,
     derivation,
     doubts,
@@ -199,14 +200,15 @@ def render_report(book: Book, result: Result, score: Score) -> bytes:
     applied, derived = team[0].applied, derivation.explain_grade(book, team[0], team)
     score = doubts.score_for_student(book, result, score)
     result = dataclasses.replace(book.masked_result(result), late=counted.is_late)
+    observed = check_findings.observe(result, score)
     body = [
         student_header(book, result),
-        student_summary.overview(result, applied, score, derived),
+        student_summary.overview(observed, applied, derived),
         *not_run_section(result),
         *notes_section(result),
-        *outcomes.failures_section(result, applied),
-        *outcomes.free_failures_section(result, applied),
-        *outcomes.all_tests_section(result, applied, score),
+        *outcomes.failures_section(observed, applied),
+        *outcomes.free_failures_section(observed, applied),
+        *outcomes.all_tests_section(observed, applied),
         *files_section(result),
         *code_listings(result),
         student_footer(result),

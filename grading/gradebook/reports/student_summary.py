@@ -3,16 +3,18 @@
 A Result has a submission's test outcomes, and a Score its points. `applied` has the
 instructor's overrides, from overrides.csv. A *cap* limits a part's points, for example
 after a wrong answer. A *free failure* is a failed run that has cost no points.
+`observed` has the result, the score, and the findings of the checks.
 """
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from grading.gradebook.reports import doubts, outcomes
+from grading.gradebook.reports import doubts, missing_code, outcomes
+from grading.gradebook.reports.check_findings import Finding, Observed
 from grading.gradebook.reports.markup import badge, capitalize, escaped, progress_bar
 from grading.gradebook.reports.outcomes import State, points_of_maximum, signature_of
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.overrides import AppliedOverrides
-from grading.gradebook.scoring.points import Score, format_number
+from grading.gradebook.scoring.points import Score
 from grading.results.results import Result, Test
 from grading.support.text import plural
 
@@ -61,18 +63,40 @@ def part_title(score: Score, part: str) -> str:
 # --- why not more ------------------------------------------------------------
 
 
-def sections_phrase(result: Result, tests: list[Test]) -> str:
-    """Returns a phrase such as "steps 4, 7" or "sections 2.1, 2.3". It names the tests'
-    parts instead if that list is too long, or if a test has no section."""
-    noun, names = "section", [test.section for test in tests]
-    if result.steps:
-        noun, names = "step", [str(result.steps.get(name, "")) for name in names]
+def list_phrase(noun: str, names: list[str], parts: list[str]) -> str:
+    """Returns a phrase such as "steps 4, 7". It names the parts instead if that list is
+    too long, or if a name is missing."""
     names = list(dict.fromkeys(names))
     if len(names) > SECTIONS_MAX or "" in names:
-        noun, names = "part", list(dict.fromkeys(test.part for test in tests))
+        noun, names = "part", list(dict.fromkeys(parts))
     if len(names) > 1:
         noun += "s"
     return escaped(f"{noun} {', '.join(names)}")
+
+
+def sections_phrase(result: Result, tests: list[Test]) -> str:
+    """Names the steps or sections that have the tests' rules."""
+    noun, names = "section", [test.section for test in tests]
+    if result.steps:
+        noun, names = "step", [str(result.steps.get(name, "")) for name in names]
+    return list_phrase(noun, names, [test.part for test in tests])
+
+
+def stubs_phrase(result: Result, tests: list[Test]) -> str:
+    """Names the steps whose unwritten code has stopped the tests."""
+    stubs = missing_code.stubs_of(result, tests)
+    steps = [str(stub.step or "") for stub in stubs]
+    return list_phrase("step", steps, [stub.part for stub in stubs])
+
+
+def describe_loss(result: Result, state: State, tests: list[Test]) -> str:
+    """Renders why these tests, which all have this state, have lost points."""
+    where = stubs_phrase if state is State.UNWRITTEN else sections_phrase
+    text = f"{plural(len(tests), 'test')} {CAUSES[state]}, in {where(result, tests)}"
+    causes = {result.outcomes[test.title].why for test in tests}
+    if len(causes) == 1 and "" not in causes:
+        text += f": {escaped(causes.pop())}"
+    return text
 
 
 def reasons_in_tests(
@@ -86,25 +110,29 @@ def reasons_in_tests(
             by_state[outcomes.state_of(result, test)].append(test)
     for state, tests in by_state.items():
         if tests:
-            text = f"{plural(len(tests), 'test')} {CAUSES[state]}"
-            text += f", in {sections_phrase(result, tests)}"
-            causes = {result.outcomes[test.title].why for test in tests}
-            if len(causes) == 1 and "" not in causes:
-                text += f": {escaped(causes.pop())}"
-            yield Reason(text, lost_by(tests, score))
+            yield Reason(describe_loss(result, state, tests), lost_by(tests, score))
     for test in result.tests:
         if test.title in applied.tests:
             decision = outcomes.override_of(applied.tests[test.title])
             yield Reason(f"“{escaped(test.name)}” {decision}", lost_by([test], score))
 
 
-def reasons_in_parts(result: Result, score: Score) -> Iterator[Reason]:
-    """Yields the points that caps, checks and manual items have cost."""
+def reasons_in_findings(observed: Observed) -> Iterator[Reason]:
+    """Yields the deduction for each finding of the checks."""
+    for finding in observed.findings:
+        if finding.deductions:
+            yield Reason(escaped(capitalize(finding.title)), finding.change)
+
+
+def reasons_in_parts(observed: Observed) -> Iterator[Reason]:
+    """Yields the points that caps, overrides of parts and manual items have cost."""
+    result, score, _ = observed
     for part, earned in score.parts.items():
         remark = escaped(capitalize(score.part_remarks.get(part, "")))
         maximum = score.part_maximums[part]
-        test_points = earned_by(
-            [test for test in result.tests if test.part == part], score
+        tests = [test for test in result.tests if test.part == part]
+        test_points = points.total_of(
+            [earned_by(tests, score), observed.change_in(part)]
         )
         if remark:
             yield Reason(remark, difference(earned, test_points))
@@ -126,30 +154,23 @@ def reasons_in_total(score: Score) -> Iterator[Reason]:
         before = total
 
 
-def format_change(change: float | None) -> str:
-    """Formats a change in points with its sign; an unknown one as "?"."""
-    if change is None:
-        return "?"
-    if change == 0:
-        return ""
-    return f"+{format_number(change)}" if change > 0 else f"−{format_number(-change)}"
-
-
-def reasons_card(result: Result, applied: AppliedOverrides, score: Score) -> str:
+def reasons_card(observed: Observed, applied: AppliedOverrides) -> str:
     """Renders the card that lists each step from the maximum to the total."""
+    result, score, _ = observed
     reasons = [
         *reasons_in_tests(result, applied, score),
-        *reasons_in_parts(result, score),
+        *reasons_in_findings(observed),
+        *reasons_in_parts(observed),
         *reasons_in_total(score),
     ]
     rows = "".join(
         f"<tr><td>{reason.html}</td>"
-        f'<td class="n">{format_change(reason.change)}</td></tr>'
+        f'<td class="n">{outcomes.format_change(reason.change)}</td></tr>'
         for reason in reasons
     )
     is_full = result.built and score.total == score.maximum
     title = "Full points" if is_full else "Why not more"
-    if not rows and outcomes.has_free_failures(result):
+    if not rows and outcomes.has_free_failures(observed):
         return f"<h2>{title}</h2><p>Some runs failed, but cost no points.</p>"
     if not rows:
         text = "Every test passed." if result.built else "No test could be run."
@@ -160,38 +181,53 @@ def reasons_card(result: Result, applied: AppliedOverrides, score: Score) -> str
 # --- what to do --------------------------------------------------------------
 
 
-def failed_in_own_scenario(result: Result, test: Test) -> bool:
-    """Returns whether the failure is about what this test checks, so that the test's
-    section of the assignment is worth rereading.
-
-    A test can also lose its points for a failure in a later check:
-
-        what failed                                      own scenario
-        the test itself                                  yes
-        the same test, run in the simulator              yes
-        another simulated test, such as a fault search   no
-        the memory check                                 no
-    """
-    run = result.run_of(test) or {}
-    if "world" not in run:  # only a check's run has this field
-        return True
-    simulated_title = run["world"]
-    is_same_test = simulated_title == f"{test.suite} sim: {test.name}"
-    return is_same_test and run["attempt"] != "memory"
+def with_command(text: str, command: str) -> str:
+    """Renders a sentence that leads to a command, and the command below it."""
+    return f'{text} <code class="command">{escaped(command)}</code>'
 
 
 def advice_on_failure(result: Result, test: Test) -> str:
     """Renders the advice to start with this failed test."""
-    text = f"Start with {outcomes.link_to_output(result, test)}."
-    if test.section and failed_in_own_scenario(result, test):
+    text = f"Start with the test {outcomes.link_to_output(result, test)}."
+    if test.section:
         text += f" Reread {escaped(result.citation(test.section))}."
     if test.hidden:
         return text + " Your handout lacks this test, so try cases of your own."
+    if command := outcomes.command_of(result, test):
+        return with_command(f"{text} Then repeat the failure:", command)
     return text + " Then repeat the failure with the command in the test's output."
 
 
-def advice_on_code(result: Result) -> Iterator[str]:
+def advice_on_finding(observed: Observed, finding: Finding) -> str:
+    """Renders the advice to fix a finding of the checks."""
+    if finding.is_defect:
+        name = finding.title.removeprefix("a ")
+        text = f"Fix the {outcomes.link_to_finding(observed, finding, name)}."
+    else:
+        link = outcomes.link_to_finding(observed, finding, finding.title)
+        text = f"Find out why {link}."
+    if not finding.first.again:
+        return text
+    return with_command(f"{text} This command shows it:", finding.first.again)
+
+
+def advice_on_missing_code(result: Result, tests: list[Test]) -> str:
+    """Renders the advice to write the first function that has stopped these tests."""
+    stub = missing_code.stubs_of(result, tests)[0]
+    text = f"Write the missing code, starting with {escaped(stub.place)}."
+    if stub.function:
+        text += (
+            f" Its function <code>{escaped(stub.function)}</code> is not written yet."
+        )
+    if not stub.step:
+        return text
+    command = f"make test LAB={result.lab} STEP={stub.step}"
+    return with_command(f"{text} This command tests the step:", command)
+
+
+def advice_on_code(observed: Observed) -> Iterator[str]:
     """Yields the steps that the student should take to fix the submission, as HTML."""
+    result = observed.result
     if result.rejected is not None:
         yield "Read below why your upload was not graded, and contact the staff."
         return
@@ -213,23 +249,26 @@ def advice_on_code(result: Result) -> Iterator[str]:
         yield advice_on_failure(result, min(failed, key=lambda test: test.hidden))
     elif State.FAILED in states.values():
         yield 'See under <a href="#tests">All tests</a> why tests failed.'
-    if outcomes.caps_from_checks(result):
-        yield 'Read about <a href="#cap1">the run that limits your points</a>.'
+    for finding in observed.findings:
+        if finding.is_defect or not finding.is_free:
+            yield advice_on_finding(observed, finding)
     unwritten = [
         test
         for test in outcomes.in_order(result)
         if states[test.title] is State.UNWRITTEN
     ]
     if unwritten:
-        start = sections_phrase(result, unwritten[:1])
-        yield f"Write the missing code, starting with {start}."
-    if outcomes.has_free_failures(result):
+        yield advice_on_missing_code(result, unwritten)
+    is_unmentioned = (
+        finding.is_free and not finding.is_defect for finding in observed.findings
+    )
+    if any(is_unmentioned) or outcomes.flaky_tests(result):
         yield 'Read about <a href="#free">the failures that cost no points</a>.'
 
 
-def advice_card(result: Result, score: Score) -> str:
+def advice_card(observed: Observed) -> str:
     """Renders the card "What to do"."""
-    steps = list(advice_on_code(result))
+    steps, score = list(advice_on_code(observed)), observed.score
     if score.doubt or score.total is None:
         steps.append("Wait for the final report: the staff has not finished grading.")
     elif not steps and score.total != score.maximum:
@@ -275,14 +314,14 @@ def parts_card(score: Score, derived: Sequence[str]) -> str:
 
 
 def overview(
-    result: Result, applied: AppliedOverrides, score: Score, derived: Sequence[str]
+    observed: Observed, applied: AppliedOverrides, derived: Sequence[str]
 ) -> str:
     """Renders the four cards. `derived` has the steps of the grade's computation."""
     cards = {
-        "points": points_card(score),
-        "why": reasons_card(result, applied, score),
-        "advice": advice_card(result, score),
-        "parts": parts_card(score, derived),
+        "points": points_card(observed.score),
+        "why": reasons_card(observed, applied),
+        "advice": advice_card(observed),
+        "parts": parts_card(observed.score, derived),
     }
     sections = "\n".join(
         f'<section class="card" id="{name}">{html}</section>'

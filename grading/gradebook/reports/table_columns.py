@@ -7,7 +7,7 @@ each part of the lab, and one for the total.
 `scored` is always a list of (result, score) pairs, one for each submission that counts.
 """
 from grading.gradebook.ledger.book import Book, ScoredResult
-from grading.gradebook.scoring import points
+from grading.gradebook.reports import check_findings
 from grading.gradebook.scoring.doubts import NOT_GRADED_YET
 from grading.gradebook.scoring.grades import Grade
 from grading.gradebook.scoring.points import Score, format_number
@@ -72,6 +72,6 @@ def notes_without_copies(result: Result, score: Score) -> list[str]:
     tables list such submissions separately, as groups."""
     return [
         note
-        for note in points.notes(result, score)
+        for note in check_findings.notes(result, score)
         if note not in identical.notes(result)
     ]

@@ -150,7 +150,7 @@ def test_a_reports_first_screen_has_points_reasons_and_advice(browser, visit):
     # Tests, the cap, style and the late day: 110 - 81.45.
     assert texts(browser, "#why .n") == ["−10", "−7.5", "−2", "−9.05"]
     advice = browser.find_element("id", "advice")
-    assert "Start with stale. Reread section 2.9, “Backups”" in advice.text
+    assert "Start with the test stale. Reread section 2.9, “Backups”" in advice.text
     bottom = advice.rect["y"] + advice.rect["height"]
     assert bottom < browser.execute_script("return innerHeight")
 

@@ -12,7 +12,14 @@ import pytest
 
 from grading.commands import report
 from grading.gradebook.exports import feedback, github, junit, report_paths, report_zip
-from grading.gradebook.reports import compiler_errors, markup, outcomes, student_summary
+from grading.gradebook.reports import (
+    check_findings,
+    compiler_errors,
+    markup,
+    outcomes,
+    student_summary,
+)
+from grading.gradebook.scoring import points
 from grading.gradebook.scoring.overrides import AppliedOverrides
 from grading.grader import recording
 from grading.grader.tests.builders import (
@@ -41,8 +48,9 @@ def test_a_report_starts_with_the_failure_of_the_lowest_rank():
         result.runs[at].update(verdict="fail", rank=rank)
         result.outcomes[result.tests[at].title].word = "fail"
     result.wrong_answers = [results.WrongAnswer("2a", result.tests[0].title)]
-    assert next(student_summary.advice_on_code(result)).startswith(
-        'Start with <a href="#t2"'
+    observed = check_findings.observe(result, points.score(result))
+    assert next(student_summary.advice_on_code(observed)).startswith(
+        'Start with the test <a href="#t2"'
     )
 
 
@@ -83,7 +91,7 @@ def test_a_report_shows_results_notes_and_build_errors(out):
         and "<p>a.c was in Latin-1" in text
         and "<p>One more" in text
     ), "a page names no other student"
-    assert "Start with <a href" in text, "a page begins with what failed"
+    assert "Start with the test <a href" in text, "a page begins with what failed"
     assert (
         "<h1><bdi>Ann &lt;b&gt;Lee" in text
         and "Lab 1: MapReduce" in text
@@ -196,6 +204,7 @@ def test_text_from_outside_is_escaped_in_every_field(out):
         course_version=bad,
         root="/nowhere",
         safety_cap=None,
+        stub_steps={},
     )
     more: dict[str, typing.Any] = {
         "student": bad,
@@ -243,8 +252,8 @@ def test_full_points_hide_no_failure(out):
             run["verdict"] = "pass"
     failure = {"attempt": "again-1", "verdict": "fail", "block": "a deadlock"}
     flaky.runs.append(flaky.runs[0] | failure)
-    checked.checked.free.append(
-        dict(part="I", test="s sim: n", message="a deadlock", again="make x", why="why")
+    checked.checked.failures.append(
+        results.CheckFailure("I", "s sim: n", "why", "a deadlock", "make x")
     )
     report.write(out, LAB, [clean_run, flaky, checked], ABOUT)
     assert "There is nothing to fix" in read(out, "pages/clean.html")
@@ -403,6 +412,6 @@ def test_moodles_comment_explains_the_failures_of_a_team_without_an_upload(
 
 def test_moodles_comment_names_no_build_if_there_was_none(place):
     book = a_book(place, [a_result("ann", "ann")])
-    result, _ = book.scored[0]
+    result, score = book.scored[0]
     result.outcomes, result.build_log = {}, ""
-    assert feedback.failure_lines(book, result) == []
+    assert feedback.failure_lines(book, result, score) == []

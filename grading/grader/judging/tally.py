@@ -11,6 +11,7 @@ from grading.grader.judging.judge import Outcome, Work
 from grading.grader.judging.runs import Record
 from grading.grader.judging.sim_checks import Check, Probe
 from grading.results.account import Account, Entry
+from grading.results.results import CheckFailure
 from grading.support import findings
 from grading.support.findings import Price, Step, Whose
 
@@ -80,10 +81,7 @@ class Tally:
         payer = self.find_payer(probe, price)
         if payer is not None:
             self.deduct(payer, probe, row)
-        elif self.is_free_failure(row["finding"], price):
-            self.checked.free.append(self.describe(probe, row))
-        if Price.CAP in price:
-            self.checked.caps.append(self.describe(probe, row))
+        self.report(probe, row, price, payer)
         if price & (Price.WITHHOLD | Price.UNCHECKED):
             self.omit(step, part, row)
         if Price.WITHHOLD in price:
@@ -105,18 +103,38 @@ class Tally:
         is_own = self.table.whose(finding) is Whose.STUDENT
         return is_own and not price & shown_elsewhere
 
-    def describe(self, probe: Probe, row: Record) -> Record:
-        """Returns the fields of a results.WrongAnswer or FreeFailure."""
-        return {
+    def report(
+        self, probe: Probe, row: Record, price: Price, payer: str | None
+    ) -> None:
+        """Records a run for the reports, and its cap, if it has either to show."""
+        about = {
             "part": probe.test.part,
             "test": probe.test.title,
             "message": row["message"],
             "again": row["again"],
             "why": self.table.text(row["finding"]),
         }
+        failure = CheckFailure(
+            **about, output=row["block"], finding=row["finding"], step=probe.step.name
+        )
+        if Price.CAP in price:
+            self.checked.caps.append(about)
+            failure.caps = True
+        # A test that fails in its own published seeds is an ordinary failed test.
+        if probe.step is Step.SEEDS and Price.TEST in price and payer == probe.twin:
+            self.checked.notes.append(
+                f"in {probe.step.value}, {failure.why}: that costs the test "
+                f'"{payer}", whose own runs have passed'
+            )
+        elif payer is not None:
+            failure.payer = payer
+        is_free = payer is None and self.is_free_failure(row["finding"], price)
+        if failure.payer or failure.caps or is_free:
+            self.checked.failures.append(failure)
 
     def deduct(self, title: str, probe: Probe, row: Record) -> None:
-        """Fails a test that had passed, and gives it the check's run to show."""
+        """Fails a test that had passed, and gives it the check's run, which
+        `grade replay` repeats."""
         work = self.work
         test = next(test for test in work.tests if test.title == title)
         what = f"in {probe.step.value}, {self.table.text(row['finding'])}"
@@ -134,9 +152,6 @@ class Tally:
         price = self.table.price(row["finding"], probe.step)
         work.rows[title][repeats.Run(1, row["attempt"])] = shown
         work.outcomes[title] = Outcome("fail", shown, is_unsafe=Price.UNSAFE in price)
-        self.checked.notes.append(
-            f'{what}: that costs the test "{title}", whose own runs have passed'
-        )
 
     def omit(self, step: Step, part: str, row: Record) -> None:
         finding, omitted = row["finding"], self.checked.omitted

@@ -49,6 +49,7 @@ LAB: typing.Any = types.SimpleNamespace(
     given={"Makefile"},
     root=".",
     safety_cap=None,
+    stub_steps={},
 )
 ABOUT = report.Effort(machine=2.26, seconds=7200, processor=9000)
 TESTS: list[dict[str, typing.Any]] = [

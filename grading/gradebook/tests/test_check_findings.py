@@ -1,0 +1,383 @@
+"""Tests that each report and export shows a finding of the checks as itself, once, and
+that the advice on missing code names the right step."""
+import dataclasses
+import html
+import json
+import re
+
+import pytest
+
+from grading.gradebook.exports import feedback, github, gradescope, junit
+from grading.gradebook.reports import check_findings, class_page, student_page
+from grading.gradebook.scoring import points
+from grading.gradebook.tests import export_validators
+from grading.grader.intake.lab_releases import Lab
+from grading.grader.tests.builders import a_book, a_result, override
+from grading.results import hidden_tests, results
+from grading.results.results import CheckFailure, Outcome, Test, WrongAnswer
+
+LARGE = Test("kv", "a Put is kept", "2b", 99.75, section="2.3")
+PAYER = Test("kv", "memory is small", "2b", 0.25, section="2.7")
+AGAIN = "make test LAB=2 T=clients SEED=1 SIM=1"
+RACE_MESSAGE = (
+    "the code has a data race: in s2, a handler writes at lab2-kv/given.c:9 (set) from "
+    "lab2-kv/{}.c:45 (adopt), and a handler reads at lab2-kv/{}.c:111 (forward)"
+)
+REPORT = """==5==ERROR: AddressSanitizer: heap-buffer-overflow on address 0x60
+    #0 0x7f in buf_append common/runtime/buf.c:40
+    #1 0x7f in commit_batch lab2-kv/b.c:98
+Shadow bytes around the buggy address:
+==5==ABORTING"""
+RACE = CheckFailure(
+    "2b",
+    "kv sim: clients",
+    "the code has a data race",
+    RACE_MESSAGE.format("a", "b"),
+    AGAIN,
+    finding="data_race",
+    step="SEEDS",
+)
+MEMORY = CheckFailure(
+    "2b",
+    "kv sim: clients",
+    "the code has a memory error",
+    again=AGAIN,
+    output=REPORT,
+    finding="memory_error",
+    step="MEMORY",
+)
+SEARCH = CheckFailure(
+    "2b",
+    "kv search sim: two servers",
+    "something did not happen in time",
+    "violated, with 1 fault: no reply",
+    AGAIN,
+    finding="waited",
+    step="SEARCH",
+)
+TITLES = [
+    (RACE, "data race at a.c:45 and b.c:111"),
+    (MEMORY, "memory error (heap-buffer-overflow) at b.c:98"),
+    (SEARCH, "fault search “two servers” failed: something did not happen in time"),
+]
+
+
+def a_run(test, **fields):
+    run = dict(test=test.title, part=test.part, repetition=1, attempt="graded", seed=1)
+    return run | dict(verdict="pass", message="", block="", seconds=0) | fields
+
+
+def passing(**fields):
+    tests = [dataclasses.replace(LARGE), dataclasses.replace(PAYER)]
+    return a_result(
+        "ann",
+        "Ann",
+        parts=["2b"],
+        tests=tests,
+        runs=[a_run(test) for test in tests],
+        outcomes={test.title: Outcome("pass", "", at) for at, test in enumerate(tests)},
+        taken=["lab2-kv/a.c", "lab2-kv/b.c", "lab2-kv/c.c", "lab2-kv/d.c"],
+        sections={"2.7": "Limits", "2.3": "Backups"},
+        steps={"2.7": 4, "2.3": 4},
+        wrong_answer_cap=75,
+        **fields,
+    )
+
+
+def fail(result, test, **fields):
+    result.outcomes[test.title] = Outcome("fail", "", len(result.runs))
+    result.runs.append(a_run(test, **{"verdict": "fail"} | fields))
+    return result
+
+
+def paying_for(failure, *free):
+    paid = dataclasses.replace(failure, payer=PAYER.title)
+    result = passing(check_failures=[paid, *free])
+    return fail(result, PAYER, attempt="search", message="booked", again=failure.again)
+
+
+def text_of(markup):
+    return " ".join(html.unescape(re.sub(r"<[^>]+>", " ", markup)).split())
+
+
+def section(page, name):
+    return text_of(
+        re.search(rf'(?s)<section[^>]* id="{name}">(.*?)</section>', page)[1]
+    )
+
+
+def report_of(place, result):
+    book = a_book(place, [result])
+    return student_page.render_report(book, *book.scored[0]).decode()
+
+
+def summaries(result):
+    findings = check_findings.observe(result, points.score(result)).findings
+    return [finding.summary for finding in findings]
+
+
+# --- reports and exports -----------------------------------------------------
+
+
+@pytest.mark.parametrize("failure, title", TITLES)
+def test_the_top_of_a_report_has_the_finding_and_no_failed_test(place, failure, title):
+    page = report_of(place, paying_for(failure))
+    assert section(page, "points") == "99.75 of 100 points"
+    assert re.fullmatch(
+        rf"Why not more \w+ {re.escape(title)} −0.25", section(page, "why")
+    )
+    advice = section(page, "advice")
+    assert title in advice and advice.endswith(AGAIN) and PAYER.name not in advice
+    assert page.count('class="card failure') == 1 and ">failed<" not in page
+    assert "booked" not in page and "Shadow" not in page
+    all_tests = text_of(page.partition('id="tests"')[2])
+    assert "0.25 Step 4: Limits 1 passed" in all_tests and "−0.25" in all_tests
+
+
+@pytest.mark.parametrize("failure, title", TITLES)
+def test_the_overview_has_the_finding_and_no_failed_test(place, failure, title):
+    page = class_page.render_class_page(a_book(place, [paying_for(failure)])).decode()
+    assert "No test failed" in section(page, "hard") and "0 of 1" not in page
+    assert section(page, "checks").endswith("Ann")
+    assert text_of(page).count(f"{title}; this costs 0.25 points") == 1
+
+
+@pytest.mark.parametrize("failure, title", TITLES)
+def test_each_export_has_the_finding_and_no_failed_test(place, failure, title):
+    book = a_book(place, [paying_for(failure)])
+    result, score = book.scored[0]
+
+    comment = feedback.worksheet_comment(book, result, score, replaces_report=True)
+    assert comment.count(f"{title}; this costs 0.25 points") == 1
+    assert AGAIN in comment and PAYER.name not in comment
+
+    document = gradescope.results_json(result, score).decode()
+    assert export_validators.gradescope(document) == 99.75
+    entry, *tests = json.loads(document)["tests"]
+    assert entry["name"].endswith(title) and AGAIN in entry["output"]
+    assert (entry["score"], entry["status"]) == (-0.25, "failed")
+    assert [(test["score"], test["status"]) for test in tests] == [
+        (99.75, "passed"),
+        (0.25, "passed"),
+    ]
+
+    endings = export_validators.junit(junit.junit_xml(result, score).decode())
+    [failed] = [name for name, ending in endings.items() if ending]
+    assert failed.endswith(title)
+
+    [(properties, _)] = map(
+        export_validators.annotation, github.annotations((result, score))
+    )
+    assert properties["title"].endswith(title)
+    table = github.markdown_summary((result, score))
+    assert "costs 0.25 points |" in table and "small | 0.25 of 0.25" in table
+
+
+def test_one_race_has_one_card_however_many_runs_show_it(place):
+    others = [dataclasses.replace(RACE, again=f"make {seed}") for seed in range(70)]
+    others[0].message = RACE_MESSAGE.format("c", "b")  # the same read, another write
+    page = report_of(place, paying_for(RACE, *others))
+    assert page.count('class="card failure') == 1 and "70 other runs" in page
+    assert "c.c:45" in page and "make 0" in page and "make 1" not in page
+    assert 'id="free"' not in page
+
+
+def test_races_at_other_places_are_other_findings():
+    other = dataclasses.replace(RACE, message=RACE_MESSAGE.format("c", "d"), again="x")
+    assert summaries(paying_for(RACE, other)) == [
+        "a data race at a.c:45 and b.c:111; this costs 0.25 points",
+        "a data race at c.c:45 and d.c:111; this costs no points",
+    ]
+
+
+def test_a_race_that_two_parts_pay_for_is_one_finding():
+    result = paying_for(RACE, dataclasses.replace(RACE, part="2a", payer=LARGE.title))
+    result.tests[0].part = "2a"
+    fail(result, LARGE, attempt="search")
+    assert summaries(result) == [
+        "a data race at a.c:45 and b.c:111; this costs 100 points"
+    ]
+
+
+def test_a_race_beside_a_failed_test_is_shown_once_and_fails_no_export(place):
+    result = fail(passing(), LARGE, message="no reply")
+    twin = dict(attempt="twin", verdict="fail", finding="data_race", again=AGAIN)
+    result.runs += [a_run(test, message=RACE.message, **twin) for test in result.tests]
+    page = report_of(place, result)
+    assert page.count("(forward)") == 1 and "Fix the data race" in section(
+        page, "advice"
+    )
+    score = points.score(result)
+    assert junit.junit_xml(result, score).count(b"<failure") == 1
+    kinds = [line.split()[0] for line in github.annotations((result, score))]
+    assert kinds == ["::error", "::warning"]
+
+
+def test_a_cap_is_counted_once(place):
+    result = passing(check_failures=[dataclasses.replace(SEARCH, caps=True)])
+    result.wrong_answers = [WrongAnswer("2b", SEARCH.test, SEARCH.message, AGAIN)]
+    page = report_of(place, result)
+    assert re.findall("−[\\d.]+", page) == ["−25"] and "caps part 2b" in page
+    assert section(page, "advice").endswith(AGAIN)
+    document = gradescope.results_json(result, points.score(result)).decode()
+    assert export_validators.gradescope(document) == 75 and AGAIN in document
+
+
+@pytest.mark.parametrize(
+    "given, changes", [(0.25, []), (0.1, ["−0.15"]), (0, ["−0.25"])]
+)
+def test_an_override_of_the_payer_is_counted_once(place, given, changes):
+    override(place, f"ann,{PAYER.name},{given},why")
+    page = report_of(place, paying_for(RACE))
+    assert re.findall("−[\\d.]+", section(page, "why")) == changes
+    assert "a.c:45" in section(page, "advice")
+
+
+@pytest.mark.parametrize("reveal", ["points", "names"])
+def test_a_finding_reveals_no_hidden_test(reveal):
+    secret = dataclasses.replace(MEMORY, test=f"kv sim: {LARGE.name}", message="input")
+    result = paying_for(secret)
+    for test in result.tests:
+        test.hidden = True
+    masked = hidden_tests.masked(result, reveal)
+    document = gradescope.results_json(masked, points.score(result)).decode()
+    assert "A memory error" in document
+    assert not re.search(r"b\.c:98|SEED|\binput\n", document)
+    assert masked.check_failures[0].message == hidden_tests.WITHHELD
+    assert (LARGE.name in masked.check_failures[0].test) == (reveal == "names")
+
+
+def test_rules_have_the_names_and_the_order_of_the_assignment(place):
+    result = fail(passing(), PAYER)
+    overview = class_page.render_class_page(a_book(place, [result])).decode()
+    assert "part 2b, step 4, “Limits”" in section(overview, "hard")
+    assert "section 2." not in overview
+    assert re.findall(r"Step 4: (\w+)", report_of(place, result)) == [
+        "Limits",
+        "Backups",
+    ]
+
+
+def test_the_advice_on_a_failed_test_has_its_command(place):
+    block = f"  wrong\n  again  {AGAIN}\n  gdb    make gdb\n"
+    page = report_of(place, fail(passing(), LARGE, block=block))
+    assert section(page, "advice").endswith(f"Then repeat the failure: {AGAIN}")
+
+
+# --- results of earlier releases ---------------------------------------------
+
+
+def as_stored_up_to_version_10(result, **fields):
+    row = json.loads(json.dumps(dataclasses.asdict(result))) | fields
+    del row["check_failures"], row["stub_steps"]
+    return results.from_json(row)
+
+
+def indented(text):
+    return "".join(f"    {line}\n" for line in text.split("\n"))
+
+
+@pytest.mark.parametrize(
+    "run, title",
+    [
+        (  # version 10.0
+            dict(
+                attempt="search",
+                world=f"kv sim: {PAYER.name}",
+                finding="data_race",
+                message=f"in the published seeds, {RACE.why}: {RACE.message}",
+            ),
+            "a data race at a.c:45 and b.c:111",
+        ),
+        (  # versions 7.0 to 10.0
+            dict(
+                attempt="memory",
+                world="kv sim: clients",
+                finding="memory_error",
+                message=f"in the memory check, {MEMORY.why}",
+                block=indented(REPORT),
+            ),
+            "a memory error (heap-buffer-overflow) at b.c:98",
+        ),
+        (  # versions 3 to 6.0
+            dict(
+                attempt="memory",
+                message="a memory error in the simulated run of this test: SEGV",
+                block=REPORT,
+            ),
+            "a memory error (heap-buffer-overflow) at b.c:98",
+        ),
+        (
+            dict(
+                attempt="search",
+                world=SEARCH.test,
+                message="a violation costs the points of this test. violated",
+            ),
+            "the fault search “two servers” failed: it found a violation",
+        ),
+    ],
+)
+def test_a_deduction_of_an_earlier_release_is_a_finding(run, title):
+    run = run | {"block": f"{run.get('block', '')}\n\n    again  {AGAIN}\n"}
+    note = f'it costs the test "{PAYER.title}", whose own runs have passed'
+    result = as_stored_up_to_version_10(fail(passing(notes=["a", note]), PAYER, **run))
+    assert summaries(result) == [f"{title}; this costs 0.25 points"]
+    assert result.check_failures[0].again == AGAIN and result.notes == ["a"]
+    assert points.score(result).total == 99.75
+
+
+def test_free_failures_and_caps_of_an_earlier_release_are_findings():
+    def stored(failure):
+        names = "part", "test", "message", "again", "why"
+        return {name: getattr(failure, name) for name in names}
+
+    result = as_stored_up_to_version_10(
+        passing(), free_failures=[stored(RACE)] * 70, wrong_answers=[stored(SEARCH)]
+    )
+    assert summaries(result) == [
+        f"the simulated test “two servers” failed: {SEARCH.why}; this caps part 2b",
+        "a data race at a.c:45 and b.c:111; this costs no points",
+    ]
+
+
+def test_a_test_that_failed_in_its_own_published_seeds_stays_failed():
+    run = dict(attempt="search", world=f"kv sim: {PAYER.name}", finding="waited")
+    message = f"in the published seeds, {SEARCH.why}: no reply"
+    result = as_stored_up_to_version_10(fail(passing(), PAYER, message=message, **run))
+    observed = check_findings.observe(result, points.score(result))
+    assert observed.findings == []
+    assert observed.result.outcomes[PAYER.title].word == "fail"
+
+
+# --- missing code ------------------------------------------------------------
+
+
+def stopped_after_step_4(**fields):
+    """Both tests are listed under step 4, and need code of later steps."""
+    result = passing(**fields)
+    for test, function in (PAYER, "sync_backups"), (LARGE, "clerk_run"):
+        fail(
+            result, test, verdict="unsolved", message=f"not implemented: 2b {function}"
+        )
+    return result
+
+
+@pytest.mark.parametrize("is_earlier", [False, True])
+def test_the_advice_names_the_step_of_the_first_missing_function(place, is_earlier):
+    lab = Lab("2")
+    result = stopped_after_step_4(stub_steps=lab.stub_steps)
+    if is_earlier:
+        code = {path: text.decode() for path, text in lab.owned.items()}
+        result = as_stored_up_to_version_10(result, code=code)
+    page = report_of(place, result)
+    advice = section(page, "advice")
+    assert "starting with step 5." in advice and "clerk_run" in advice
+    assert advice.endswith("make test LAB=2 STEP=5")
+    assert "not written yet, in steps 5, 6" in section(page, "why")
+    assert "Step 4: Limits 1 stopped at step 6" in text_of(page)
+
+
+def test_the_advice_names_no_step_that_it_does_not_know(place):
+    page = report_of(place, stopped_after_step_4())
+    assert "starting with part 2b." in section(page, "advice")
+    assert "step" not in section(page, "why") + section(page, "advice")
