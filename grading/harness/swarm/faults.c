@@ -87,6 +87,29 @@ static bool is_premature_crash(struct swarm *s, const struct fault *f)
            !s->promise->can_crash(s->work.test);
 }
 
+// Returns whether `crash` ends with a restart, during which `other` would go on
+// at a node that accepts calls.
+static bool prolongs(struct swarm *s, const struct fault *crash,
+                     const struct fault *other)
+{
+    return kind_table[crash->kind].stops &&
+           nodes_restartable(s, crash->victims) != 0 &&
+           nodes_serving(s, other->victims) != 0;
+}
+
+// Returns whether the fault could make a storm longer than the promise allows.
+// The generator waits for a node that restarts, and no fault ends meanwhile. A
+// real process may take seconds to start, as under valgrind.
+static bool may_prolong_storm(struct swarm *s, const struct fault *f)
+{
+    if (world_is_simulated() || s->promise->storm_ticks == 0)
+        return false;
+    for (size_t i = 0; i < s->fault_count; i++)
+        if (prolongs(s, f, &s->faults[i]) || prolongs(s, &s->faults[i], f))
+            return true;
+    return false;
+}
+
 // Returns whether the fault may begin now.
 bool faults_allow(struct swarm *s, const struct fault *f)
 {
@@ -106,7 +129,7 @@ bool faults_allow(struct swarm *s, const struct fault *f)
     uint64_t lost = s->dead | s->wiped | killed_by(s, f) | wiped_by(f);
     return nodes_are_enough(s, s->servers & ~lost) &&
            (kind->target->fits == NULL || kind->target->fits(s, f)) &&
-           !is_premature_crash(s, f);
+           !is_premature_crash(s, f) && !may_prolong_storm(s, f);
 }
 
 // Injects the fault, unless it may not begin now or a replay leaves it out. A
