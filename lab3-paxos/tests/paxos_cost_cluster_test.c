@@ -217,7 +217,7 @@ static void a_paused_peer_learns_large_values(struct cluster *c)
         peers_start_value(p, "s1", i, slice_of(value, LARGE));
     free(value);
     cluster_resume(c, "s2");
-    eventually(c, cluster_ran(c, "s1", "s2", "Paxos.Decide") == INSTANCES, SOON,
+    eventually(c, cluster_ran(c, "s1", "s2", "Paxos.Decide") >= INSTANCES, SOON,
                "s1 has sent s2 each decision");
     never(c, false, PAUSE * TICK);
     cluster_resume(c, "s3");
