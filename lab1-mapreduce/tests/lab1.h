@@ -11,6 +11,11 @@ enum {
 
 extern const struct cluster_lab lab1;
 
+// Returns `ticks`, or as many as fit into `limit_ms`, which may be none. A tick
+// grows on a slow machine and under valgrind, but the nodes' timeouts do not.
+// So a fault that the nodes must outlast needs a limit in real time.
+int ticks_within(int ticks, int limit_ms);
+
 // For cluster_describe: how far the master has got with its job.
 void lab1_describe_master(struct cluster *c, FILE *out);
 

@@ -15,6 +15,12 @@ static const struct cluster_role roles[] = {
     {.name = NULL},
 };
 
+int ticks_within(int ticks, int limit_ms)
+{
+    int fitting = (int)(limit_ms / cluster_tick_ms());
+    return ticks < fitting ? ticks : fitting;
+}
+
 static void print_status(const Mr__StatusReply *s, FILE *out)
 {
     fprintf(out,

@@ -15,11 +15,12 @@
 // and a worker gives up on a master that is silent for 5 s.
 static struct swarm_promise promise(void)
 {
+    int storm_ticks = ticks_within(121, 3025);
     return (struct swarm_promise){
         .groups = {{"master", SWARM_ALL}, {"w1 w2 w3 w4", SWARM_ONE}},
         .answer_ticks = SOON,
-        .slow_ticks = 100 / (int)cluster_tick_ms(),
-        .storm_ticks = 1 + 3000 / (int)cluster_tick_ms(),
+        .slow_ticks = ticks_within(4, 100),
+        .storm_ticks = storm_ticks > 0 ? storm_ticks : 1,
         .needs_silence = true,
     };
 }
@@ -78,6 +79,13 @@ static bool is_over(void *progress)
     return p->is_over || cluster_has_ended(p->c, "master");
 }
 
+// The delay of each call, which makes a small job last. A worker waits 1 s for
+// a reply.
+static int call_ticks(void)
+{
+    return ticks_within(1, 750);
+}
+
 // Returns the number of reduce tasks.
 static uint32_t start_job(struct cluster *c, const char *app, int most_maps)
 {
@@ -94,9 +102,10 @@ static uint32_t start_job(struct cluster *c, const char *app, int most_maps)
     // Until the swarm slows their calls, the workers must not finish the job.
     cluster_inject(c, &(struct cluster_rule){.at = "master",
                                              .delay_percent = 100,
-                                             .delay_min_ticks = 1,
-                                             .delay_max_ticks = 1});
-    for (int i = 0; i < count; i++)
+                                             .delay_min_ticks = call_ticks(),
+                                             .delay_max_ticks = call_ticks()});
+    // If workers start slowly, the first ones may finish it anyway.
+    for (int i = 0; i < count && !cluster_has_ended(c, "master"); i++)
         cluster_start(c, workers[i], "worker");
     cluster_clear(c);
     return (uint32_t)reduces;
@@ -112,22 +121,24 @@ static void lose_tasks_and_repeat_reports(struct cluster *c)
                                              .method = "Master.ReportTask",
                                              .late_percent = 60,
                                              .late_ticks = ticks});
+    int delay_ticks = ticks_within(4, 200);
     cluster_inject(c, &(struct cluster_rule){.at = "master",
                                              .method = "Master.RequestTask",
                                              .lose_reply_percent = 50,
                                              .delay_percent = 100,
-                                             .delay_max_ticks = 4});
+                                             .delay_max_ticks = delay_ticks});
 }
 
 static void finish_job(struct cluster *c, struct swarm_promise promised)
 {
     struct progress p = {.c = c};
-    struct swarm *s = swarm_begin(c, &promised,
-                                  (struct swarm_work){.arg = &p,
-                                                      .step = look_at_job,
-                                                      .answered = tasks_done,
-                                                      .is_done = is_over,
-                                                      .call_ticks = 1});
+    struct swarm *s =
+        swarm_begin(c, &promised,
+                    (struct swarm_work){.arg = &p,
+                                        .step = look_at_job,
+                                        .answered = tasks_done,
+                                        .is_done = is_over,
+                                        .call_ticks = call_ticks()});
     if (promised.spared != 0 && swarm_draws(c, "all calls are unreliable", 75))
         lose_tasks_and_repeat_reports(c);
     if (swarm_next_round(s)) { // two storms in a row would be too long
