@@ -18,6 +18,7 @@ enum {
     SUITE_MAX = 18,    // columns; what is longer is out of line
     PART_MAX = 8,
     NAME_MAX_COLUMNS = 60,
+    HEAD_MAX_COLUMNS = 60, // before the dots, in a terminal's row
     GAP = 2,
     OUTPUT_MAX = 64 << 10, // bytes that are shown of what a test printed
     SILENCE_MS = 20000,    // after which a pipe gets the line of progress
@@ -95,6 +96,7 @@ static int larger(int a, int b)
 struct columns {
     int suite;
     int part;
+    int name;
     int line;
 };
 
@@ -102,15 +104,14 @@ static struct columns measure(const struct run *run)
 {
     // Each test is measured once, and not again for every line.
     static struct columns c = {.line = LINE_COLUMNS};
-    static int name;
     static size_t measured;
     for (; measured < run->test_count; measured++) {
         const struct listing *about = &run->tests[measured]->about;
         c.suite = larger(c.suite, at_most(strlen(about->suite), SUITE_MAX));
         c.part = larger(c.part, at_most(strlen(about->part), PART_MAX));
-        name = larger(name, at_most(strlen(about->name), NAME_MAX_COLUMNS));
+        c.name = larger(c.name, at_most(strlen(about->name), NAME_MAX_COLUMNS));
     }
-    c.line = larger(c.line, c.suite + c.part + name + 2 * GAP + 4);
+    c.line = larger(c.line, c.suite + c.part + c.name + 2 * GAP + 4);
     return c;
 }
 
@@ -138,22 +139,49 @@ static const char *check_prefix(const struct test *test)
     return test->is_sanitized ? "memory check: " : "race check: ";
 }
 
+// Returns the columns before the test's name, which the caller frees. If the
+// longest name of the run does not fit a terminal's row beside its suite, all
+// rows omit the suite, and only say whether the test is simulated.
+static char *columns_of(struct columns c, const struct test *test)
+{
+    const struct listing *about = &test->about;
+    int width = c.suite + c.part + 2 * GAP + c.name;
+    width += (int)strlen(check_prefix(test));
+    if (show_is_quiet() && width > HEAD_MAX_COLUMNS)
+        return xasprintf("%-*s %-3s%*s", c.part, about->part,
+                         setting_is_simulated(test->program) ? "sim" : "", GAP,
+                         "");
+    return xasprintf("%-*s%*s%-*s%*s", c.suite, about->suite, GAP, "", c.part,
+                     about->part, GAP, "");
+}
+
+// Prints the words of `head` that fit into a row. Returns the others, after
+// `indent` blanks, and frees `head`.
+static char *print_first_row(char *head, int indent)
+{
+    const char *blank = memrchr(head, ' ', HEAD_MAX_COLUMNS + 1);
+    if (blank == NULL || blank < head + indent)
+        return head;
+    printf("%.*s\n", (int)(blank - head), head);
+    char *rest = xasprintf("%*s%s", indent, "", blank + 1);
+    free(head);
+    return rest;
+}
+
 static void print_test_line(const struct run *run, const struct test *test)
 {
     struct columns c = measure(run);
     const struct listing *about = &test->about;
-    char *head =
-        xasprintf("%-*s%*s%-*s%*s%s%s", c.suite, about->suite, GAP, "", c.part,
-                  about->part, GAP, "", check_prefix(test), about->name);
-    if (show_is_quiet() && strlen(head) > NAME_MAX_COLUMNS) { // it would wrap
-        free(head);
-        head = xasprintf("%.*s", NAME_MAX_COLUMNS, about->name);
-    }
+    char *columns = columns_of(c, test);
+    char *head = xasprintf("%s%s%s", columns, check_prefix(test), about->name);
+    set_color(color_of(test));
+    if (show_is_quiet() && strlen(head) > HEAD_MAX_COLUMNS)
+        head = print_first_row(head, (int)strlen(columns));
+    free(columns);
     const char *end = result_word(test);
     char *word = about->repetitions > 1 && test->failed == 0
                      ? xasprintf("%s x%d", end, about->repetitions)
                      : xstrdup(end);
-    set_color(color_of(test));
     line_print(stdout, head, show_is_quiet() ? LINE_COLUMNS : c.line, word,
                (double)test->took_ms / 1e3);
     set_color(PLAIN);

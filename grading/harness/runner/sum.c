@@ -153,6 +153,16 @@ bool sum_parts(FILE *out, const struct run *run, bool brief)
     return parts > 0;
 }
 
+// Returns whether the part of the failure that is shown has all its points.
+static bool is_failure_unpriced(const struct run *run)
+{
+    const struct test *failure = order_first_failure(run);
+    if (failure == NULL || test_is_graded(failure) || failure->found_in != NULL)
+        return false;
+    struct points p = points_of_part(run, failure->about.part);
+    return p.of > 0 && p.got == p.of;
+}
+
 void sum_below_failure(FILE *out, const struct run *run)
 {
     print_to_do_and_costs(out, run, true);
@@ -171,4 +181,9 @@ void sum_below_failure(FILE *out, const struct run *run)
     if (parts > 0)
         fprintf(out, "%s%s\n", is_final ? "" : "; not final",
                 all_are_simulated(run) ? "; simulated tests only" : "");
+    if (parts > 0 && is_failure_unpriced(run))
+        fprintf(out,
+                "%*sthis test earns no points, but `make points` may "
+                "deduct some for it\n",
+                LABEL_COLUMNS, "");
 }

@@ -97,6 +97,28 @@ START_TEST(a_memory_error_fails_once_and_costs_the_cheapest_test)
 }
 END_TEST
 
+START_TEST(a_long_name_keeps_its_part_and_label)
+{
+    static const char name[] =
+        "a script whose long name does not fit into one row of a terminal";
+    expect_on_terminal(
+        unit_text("SCRIPT_NAME='%s' RACES='%s' " RUN_WITH_CHECKS, name, name),
+        1);
+    assert_said(terminal_output(),
+                "a sim  race check: a script whose long name does not fit\r\n"
+                "       into one row of a terminal ...");
+}
+END_TEST
+
+// A simulated test has no points, so its part still shows all of them.
+START_TEST(full_points_below_a_failure_are_explained)
+{
+    expect_on_terminal("FAILS='nodes sim: crowd' \"$RUN\" " PROGRAMS, 1);
+    assert_said(terminal_output(), "points  a 11 of 11");
+    assert_said(terminal_output(), "this test earns no points");
+}
+END_TEST
+
 // The failure of a test with processes triggers a check of its simulated form.
 START_TEST(a_finding_is_shown_in_place_of_the_failure)
 {
@@ -274,6 +296,10 @@ int main(int argc, char **argv)
          a_slow_failure_is_not_checked, 0},
         {"runner", "a crash without a finding offers valgrind",
          an_unexplained_crash_offers_valgrind, 0},
+        {"runner", "a long name keeps its part and its label",
+         a_long_name_keeps_its_part_and_label, 0},
+        {"runner", "full points below a failure are explained",
+         full_points_below_a_failure_are_explained, 0},
         {"runner", "a leak is shown, but fails nothing", a_leak_is_a_warning,
          0},
         {"runner", "a leak is shown in place of its own test's failure",

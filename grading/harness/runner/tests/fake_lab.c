@@ -143,7 +143,7 @@ int fake_lab_main(int argc, char **argv)
     const struct graded_test core[] = {FAKE_TEST("b", "two", .points = 1),
                                        FAKE_TEST("a", "one", .points = 1)};
     const struct graded_test program[] = {FAKE_TEST("a", "typed", .points = 0)};
-    const struct graded_test cluster[] = {
+    struct graded_test cluster[] = {
         FAKE_TEST("b", "later", .points = points,
                   .is_long = setting("LATER_IS_LONG") != NULL),
         FAKE_TEST("a", "crowd", .points = points, .load = true,
@@ -151,6 +151,8 @@ int fake_lab_main(int argc, char **argv)
                   .published_seeds = is_generated ? 100 : 0),
         FAKE_TEST("a", "script", .points = points),
     };
+    if (setting("SCRIPT_NAME") != NULL)
+        cluster[2].name = setting("SCRIPT_NAME");
     // The name of the link decides which program this process plays. The
     // harness itself appends " sim" to the suite of a simulated program.
     if (strstr(argv[0], "/core_test") != NULL)
