@@ -1,5 +1,6 @@
-// block.c - read at midnight, so: what went wrong, the story that led there,
-// and the command last, where the eye is when it has read the rest.
+// block.c - prints the report of a failed test. It says what went wrong and
+// which rule the test checks, then lists the events that led there, and ends
+// with the commands to type next.
 #include "grading/harness/check/block.h"
 
 #include <ctype.h>
@@ -327,7 +328,7 @@ static void add_threads(struct screen *s, const struct block *b)
     char *rest = all;
     for (int i = 0; i < LIST_LINES && rest != NULL; i++) {
         bool is_first = i == 1 && !block_has_file(b, ".", "lead");
-        add_text(s, is_first ? SCREEN_CAUSE : SCREEN_WHOLE, NULL,
+        add_text(s, is_first ? SCREEN_ROUTINE : SCREEN_WHOLE, NULL,
                  xstrdup(strsep(&rest, "\n")));
     }
     free(all);
@@ -437,17 +438,9 @@ static void add_rule(struct screen *s, const struct block *b)
     const char *section = is_rule ? b->trial->rule.section : b->test->section;
     if (text == NULL)
         return;
-    // Most of a claim of several sentences is about the other checks.
-    bool is_broad = !is_rule && strstr(text, ". ") != NULL;
     bool is_numbered = section != NULL && isdigit((unsigned char)section[0]);
-    int rank = is_broad && is_numbered ? SCREEN_CAUSE : SCREEN_ALWAYS;
-    // Almost any mistake can lead to a timeout or a wrong answer.
-    if (!is_rule && block_has_file(b, ".", "story") &&
-        (b->trial->cause == CAUSE_WAIT ||
-         b->trial->finding == FINDING_WRONG_ANSWER))
-        rank = AFTER_CALLS + 2;
     char *rule = rule_read(b->program, b->test->part, section);
-    add_text(s, rank, label,
+    add_text(s, SCREEN_ALWAYS, label,
              is_numbered ? cite(text, section, rule) : xstrdup(text));
     add_text(s, SCREEN_WHOLE, "", keep_rule(b, rule));
     free(rule);
@@ -459,7 +452,8 @@ static char *cost_of_tool(enum finding finding)
         return xstrdup("no points, unless a run deadlocks");
     if (finding_price(finding, STEP_MEMORY) == PRICE_FREE)
         return xstrdup("no points, unless it makes a test fail");
-    return xstrdup("the part's cheapest test, if `make points` finds this too");
+    return xstrdup("the tests that this makes fail; at least the part's "
+                   "cheapest test, if `make points` finds this too");
 }
 
 static char *cost_of(const struct block *b)
@@ -604,7 +598,15 @@ static void add_explanation(struct screen *s, const struct block *b)
         *states = '\0';
     add_verdict(s, b);
     add_hints(s, b);
+    // The rule comes before the events. Details continue the message, unless
+    // they are a unit test's list of calls.
+    bool lists_calls = b->trial->calls.count > 0;
+    if (lists_calls)
+        add_rule(s, b);
     add_details(s, b, details);
+    if (!lists_calls)
+        add_rule(s, b);
+    add_text(s, SCREEN_ALWAYS, "stub", read_kept(b, "stubs"));
     add_text(s, SCREEN_NEEDED, "locks", locks_of(b));
     add_story(s, b);
     if (states != NULL)
@@ -616,7 +618,6 @@ static void add_explanation(struct screen *s, const struct block *b)
                                                 .label = "output",
                                                 .rank = SCREEN_CAUSE,
                                                 .list = PRINTED});
-    add_rule(s, b);
     free(details);
 }
 

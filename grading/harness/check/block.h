@@ -34,8 +34,8 @@ struct block {
     bool follows_output; // all of that stands above the block
 };
 
-// What went wrong, the story that led there, the rule of the failed check or
-// else the aim of the test, the cost, and what to type next (again.h).
+// What went wrong, the rule of the failed check or else the aim of the test,
+// the story that led there, the cost, and what to type next (again.h).
 void block_print(FILE *out, const struct block *b);
 
 // The same for a report of the race check, which needs no story. Of `b`, the

@@ -22,8 +22,9 @@
 
 // The words for KIND in the file, in the order of enum focus_kind.
 static const char *const kind_names[FOCUS_KINDS] = {
-    "node",   "operation", "key",   "value",  "slot",  "method", "server",
-    "waited", "end",       "shown", "passed", "label", "rerun"};
+    "node",   "operation", "key",    "value",  "slot",   "method",
+    "server", "waited",    "end",    "shown",  "passed", "label",
+    "rerun",  "shard",     "caller", "missing"};
 
 // Outside of a test, items go to a focus that is never saved.
 static struct focus outside_of_tests;
@@ -75,6 +76,13 @@ void focus_add_span(struct focus *focus, enum focus_kind kind,
 void focus_add(struct focus *focus, enum focus_kind kind, struct slice text)
 {
     focus_add_span(focus, kind, text, 0, 0);
+}
+
+void focus_add_number(struct focus *focus, enum focus_kind kind, int64_t number)
+{
+    char text[FOCUS_TEXT_BYTES];
+    snprintf(text, sizeof text, "%" PRId64, number);
+    focus_add(focus, kind, slice_text(text));
 }
 
 const struct subject *focus_find(const struct focus *focus,

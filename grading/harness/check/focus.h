@@ -8,6 +8,9 @@
 //
 //     focus_add(focus_now(), FOCUS_KEY, slice_text("k1"));
 //
+// The report always shows a call about the operation, key, slot, shard and
+// method of the focus, if the run has one (trace/accused.h).
+//
 // The focus is in memory that outlives the test's process. After a failure it
 // is saved in the run's directory, where the program `trace` reads it.
 #ifndef GRADING_CHECK_FOCUS_H
@@ -35,6 +38,9 @@ enum focus_kind {
     FOCUS_LABEL,
     // Like FOCUS_OPERATION, for an operation that was executed twice.
     FOCUS_RERUN,
+    FOCUS_SHARD,   // a shard, in decimal
+    FOCUS_CALLER,  // the node whose calls were counted, or several
+    FOCUS_MISSING, // the expected value, from where the answer differs
     FOCUS_KINDS,
 };
 
@@ -77,6 +83,10 @@ struct focus *focus_keep_methods(void);
 void focus_add(struct focus *focus, enum focus_kind kind, struct slice text);
 void focus_add_span(struct focus *focus, enum focus_kind kind,
                     struct slice text, int64_t from_ns, int64_t until_ns);
+
+// Adds a slot or a shard.
+void focus_add_number(struct focus *focus, enum focus_kind kind,
+                      int64_t number);
 
 // Returns the first item with this kind and text, or NULL if there is none. If
 // `text` is NULL, any text matches.

@@ -72,7 +72,7 @@ static off_t write_part(int out, const char *bytes, size_t size)
 }
 
 // The bytes that were written; -1: not all could be.
-static off_t copy_file(const char *from, const char *to)
+off_t kept_copy_file(const char *from, const char *to)
 {
     int in = open(from, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (in < 0)
@@ -124,7 +124,7 @@ static bool copy_all(const char *from, const char *to)
             mkdir(target, 0755);
         else if (e->fts_info == FTS_F && e->fts_statp->st_size <= KEPT_MAX &&
                  e->fts_statp->st_blocks * 512 <= left)
-            left -= size = copy_file(e->fts_path, target);
+            left -= size = kept_copy_file(e->fts_path, target);
         free(target);
     }
     fts_close(walk);

@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <sys/types.h>
 
 // Copies `folder` to its place below `base` and returns that, owned; NULL if
 // it cannot be written. Files that would make it more than 64 MB are left out
@@ -58,5 +59,9 @@ void kept_send_page(const char *folder, int fd);
 enum {
     KEPT_TITLE_MAX = 512, // bytes of "suite: name"
 };
+
+// Copies a file to a new one, and keeps its holes. Returns the bytes written,
+// or -1 if the disk is full.
+off_t kept_copy_file(const char *from, const char *to);
 
 #endif

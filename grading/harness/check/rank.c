@@ -21,8 +21,9 @@
 #include "grading/harness/check/setting.h"
 
 enum {
-    SECTION_LEVELS = 3, // a section's number has up to three levels: 2.10.1
-    SECTION_BASE = 100, // each level is below this
+    SECTION_LEVELS = 3,    // a section's number has up to three levels: 2.10.1
+    SECTION_BASE = 100,    // each level is below this
+    LINE_POSITIONS = 1000, // for the tests of one line of a step
 };
 
 // How much happens in a test. The simplest kind comes first.
@@ -65,13 +66,24 @@ static unsigned section_number(const char *section)
     return number;
 }
 
+// Orders tests with nodes. A test of a limit assumes that the service works, so
+// it follows the other tests of its program, unless a step lists it earlier.
+static unsigned position_of(const struct graded_test *test, unsigned step_line,
+                            size_t index)
+{
+    unsigned position = step_line * LINE_POSITIONS + (unsigned)index;
+    return test->kind == GRADED_LIMIT ? position + LINE_POSITIONS / 2
+                                      : position;
+}
+
 struct rank rank_make(const char *program, const struct graded_test *test,
-                      size_t index, enum cause cause)
+                      unsigned step_line, size_t index, enum cause cause)
 {
     enum test_world world = rank_world_of(program);
     unsigned section = section_number(test->section);
     // Unit tests are ordered by section first, and other tests by position.
-    unsigned first = world == TEST_UNIT ? section : (unsigned)index;
+    unsigned first =
+        world == TEST_UNIT ? section : position_of(test, step_line, index);
     unsigned second = world == TEST_UNIT ? (unsigned)index : section;
     // The simulated form of a test comes first, because its seed repeats it.
     int form = setting_is_simulated(program) ? 0 : 1;

@@ -10,7 +10,9 @@
 //      enumerated or random.
 //   3. The cause of the failure, in the order of enum cause.
 //   4. For unit tests, the section of the assignment. For other tests, their
-//      position in their program, which begins with the simplest scenario.
+//      line in the list of a step, if one is run. Then tests of limits come
+//      last, and the others by their position in their program, which begins
+//      with the simplest scenario.
 #ifndef GRADING_CHECK_RANK_H
 #define GRADING_CHECK_RANK_H
 
@@ -42,8 +44,9 @@ struct rank {
 enum test_world rank_world_of(const char *program);
 
 // Returns the rank of a result of `test`, which has the position `index` in the
-// test program with the path `program`.
+// test program with the path `program`. `step_line` is the test's line in the
+// list of the step that is run, or else 0.
 struct rank rank_make(const char *program, const struct graded_test *test,
-                      size_t index, enum cause cause);
+                      unsigned step_line, size_t index, enum cause cause);
 
 #endif

@@ -180,7 +180,8 @@ struct rank row_rank(const char *row)
 // --- Lists of tests ---
 
 void listing_write(FILE *out, size_t index, const char *suite,
-                   const char *program, const struct graded_test *test)
+                   const char *program, const struct graded_test *test,
+                   struct rank rank)
 {
     char *about = row_about(suite, program, test);
     fprintf(out, "{\"index\": %zu, ", index);
@@ -190,7 +191,6 @@ void listing_write(FILE *out, size_t index, const char *suite,
     fprintf(out, ", \"long\": %d", test->is_long);
     fprintf(out, ", \"open\": %d", form_is_open());
     fprintf(out, ", \"faults\": %d, ", test->faults);
-    struct rank rank = rank_make(program, test, index, CAUSE_OTHER);
     put_text(out, "rank", rank.text);
     fprintf(out, ", %s}\n", about);
     free(about);

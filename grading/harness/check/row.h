@@ -98,7 +98,8 @@ struct listing {
 };
 
 void listing_write(FILE *out, size_t index, const char *suite,
-                   const char *program, const struct graded_test *test);
+                   const char *program, const struct graded_test *test,
+                   struct rank rank);
 
 // Reads the next line. False at the end, or if the line makes no sense, which
 // feof(in) tells apart. *l must get listing_release if it is true.

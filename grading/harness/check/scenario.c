@@ -88,7 +88,20 @@ void unit_scenario(const char *format, ...)
     pthread_mutex_lock(&lock);
     vsnprintf(scenario->title, SCENARIO_TEXT, format, arguments);
     scenario->count = group_end = 0;
+    scenario->accused[0] = '\0';
     state_count = 0;
+    pthread_mutex_unlock(&lock);
+    va_end(arguments);
+}
+
+void unit_accuse(const char *format, ...)
+{
+    if (scenario == NULL)
+        return;
+    va_list arguments;
+    va_start(arguments, format);
+    pthread_mutex_lock(&lock);
+    vsnprintf(scenario->accused, SCENARIO_TEXT, format, arguments);
     pthread_mutex_unlock(&lock);
     va_end(arguments);
 }

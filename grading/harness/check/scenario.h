@@ -68,6 +68,11 @@ void unit_count(const char *name, uint64_t value);
 void unit_calls_begin(const char *format, ...) UNIT_PRINTF(1);
 void unit_calls_end(void);
 
+// Declares what the next checks are about, such as "slot 0". If one fails, its
+// list has the first calls with these words, however long ago they were made.
+// The declaration lasts until the next one, or the next scenario.
+void unit_accuse(const char *format, ...) UNIT_PRINTF(1);
+
 // These return the last call and its result, valid until the next call is
 // recorded.
 const char *unit_last_call(void);
@@ -87,11 +92,12 @@ enum {
 
 // The record of a scenario. It starts out zeroed.
 struct scenario {
-    char title[SCENARIO_TEXT]; // "" if it has none
-    bool observes;             // the parent sets what unit_observes returns
-    bool could_observe;        // the test has called unit_observes
-    bool is_whole;             // see SCENARIO_WHOLE
-    unsigned count;            // calls so far; repetitions count once
+    char title[SCENARIO_TEXT];   // "" if it has none
+    char accused[SCENARIO_TEXT]; // see unit_accuse; "" if nothing is
+    bool observes;               // the parent sets what unit_observes returns
+    bool could_observe;          // the test has called unit_observes
+    bool is_whole;               // see SCENARIO_WHOLE
+    unsigned count;              // calls so far; repetitions count once
     struct scenario_call {
         char text[SCENARIO_TEXT];
         char result[SCENARIO_TEXT];

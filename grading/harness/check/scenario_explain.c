@@ -11,6 +11,7 @@
 // Each call gets a cost, and the cheapest calls are listed in their original
 // order, with "..." after a gap. Costs are heuristics that compare words of the
 // message with words of the calls. They affect what is shown, never a verdict.
+// Calls that the test has accused (unit_accuse) come before all others.
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,8 +28,10 @@ enum {
     CHANGE_BONUS = 5,    // is subtracted if the call has changed any state
     RELEVANT_BONUS = 10, // is subtracted instead if the call is relevant
     NOISE_COST = SCENARIO_CALLS, // is added to noise, and exceeds any age
-    LAST_CALLS = 2,  // this many of the last calls count as relevant
-    NAMED_CALLS = 3, // this many likely causes are preferred at any age
+    LAST_CALLS = 2,    // this many of the last calls count as relevant
+    NAMED_CALLS = 3,   // this many likely causes are preferred at any age
+    ACCUSED_CALLS = 5, // as many as the shortest report lists (block.c)
+    ACCUSED_COST = -2 * RELEVANT_BONUS, // is below any other cost
     // Texts are printed with this limit, because a bug in the test's process
     // may have overwritten their final NUL.
     TEXT_MAX = SCENARIO_TEXT - 1,
@@ -171,6 +174,23 @@ static void assign_costs(const struct scenario *scenario, const char *message,
     }
 }
 
+// Makes the first calls that name the accused subject the cheapest. The call
+// before each of them shows what led to it, and comes next.
+static void prefer_accused(const struct scenario *scenario,
+                           struct candidate *calls, int count)
+{
+    size_t size = strnlen(scenario->accused, TEXT_MAX);
+    int found = 0;
+    for (int i = 0; size > 0 && i < count && found < ACCUSED_CALLS; i++) {
+        if (!has_word(calls[i].text, scenario->accused, size))
+            continue;
+        found++;
+        calls[i].cost = ACCUSED_COST;
+        if (i > 0 && calls[i - 1].cost != ACCUSED_COST)
+            calls[i - 1].cost = ACCUSED_COST + 1;
+    }
+}
+
 // Ranks up to `listed` calls, the cheapest first. Among equal costs, the later
 // call wins.
 //
@@ -205,6 +225,7 @@ char *scenario_explain(const struct scenario *scenario, char *message,
         return message;
     struct candidate calls[SCENARIO_CALLS];
     assign_costs(scenario, message, calls, count);
+    prefer_accused(scenario, calls, count);
     assign_ranks(calls, count,
                  scenario->is_whole ? SCENARIO_WHOLE_LISTED : SCENARIO_LISTED);
 

@@ -132,18 +132,30 @@ static bool name_matches(const char *suite, const struct graded_test *test,
 }
 
 // UNIT_ONLY has a text in each line. A test must match one of them, as with T.
-static bool is_in_step(const char *suite, const struct graded_test *test)
+// Returns the first such line, from 0, or -1. Without a step, returns 0.
+static int line_in_step(const char *suite, const struct graded_test *test)
 {
     const char *rest = setting("UNIT_ONLY");
-    bool found = rest == NULL;
-    while (!found && *rest != '\0') {
+    if (rest == NULL)
+        return 0;
+    for (int line = 0; *rest != '\0'; line++) {
         int size = (int)strcspn(rest, "\n");
         char *text = xasprintf("%.*s", size, rest);
-        found = size > 0 && name_matches(suite, test, text);
+        bool found = size > 0 && name_matches(suite, test, text);
         free(text);
+        if (found)
+            return line;
         rest += size + (rest[size] == '\n');
     }
-    return found;
+    return -1;
+}
+
+static struct rank rank_of(const struct run *run,
+                           const struct graded_test *test, enum cause cause)
+{
+    return rank_make(run->program, test,
+                     (unsigned)line_in_step(run->suite, test),
+                     (size_t)(test - run->tests), cause);
 }
 
 static bool wanted(const struct run *run, const struct graded_test *test)
@@ -152,7 +164,8 @@ static bool wanted(const struct run *run, const struct graded_test *test)
     const char *name = setting("T");
     return !term_drops(run->suite, test) &&
            (part == NULL || part_matches(test->part, part)) &&
-           name_matches(run->suite, test, name) && is_in_step(run->suite, test);
+           name_matches(run->suite, test, name) &&
+           line_in_step(run->suite, test) >= 0;
 }
 
 static int repetitions(const struct run *run, const struct graded_test *test)
@@ -230,8 +243,7 @@ static void add_row(struct run *run, const struct graded_test *test,
     end->wrong_answer = t->wrong_answer;
     end->waited = t->waited;
     end->exit_status = t->exit_status;
-    end->rank =
-        rank_make(run->program, test, (size_t)(test - run->tests), end->cause);
+    end->rank = rank_of(run, test, end->cause);
     char *about = row_about(run->suite, run->program, test);
     char *row = row_make(about, end);
     fputs(row, run->rows);
@@ -522,7 +534,8 @@ static int write_list(const struct run *run)
     }
     for (size_t i = 0; i < run->count; i++)
         if (wanted(run, &run->tests[i]))
-            listing_write(file, i, run->suite, run->program, &run->tests[i]);
+            listing_write(file, i, run->suite, run->program, &run->tests[i],
+                          rank_of(run, &run->tests[i], CAUSE_OTHER));
     return fclose(file) == 0 ? 0 : 1;
 }
 

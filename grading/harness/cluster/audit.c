@@ -32,6 +32,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/output.h"
 #include "common/runtime/world.h"
+#include "grading/harness/check/kept.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/trial.h"
 #include "grading/harness/cluster/cluster_private.h"
@@ -100,6 +101,30 @@ static void note_log_sizes(struct cluster *c)
     note_log_size(c, ".faults"); // its faults, in the form that `trace` reads
     for (int i = 0; i < c->count; i++)
         note_log_size(c, c->members[i].name);
+}
+
+// A node's trace keeps only its latest events. In a livelock, the events of the
+// audit would replace all those that led to the timeout. So the audit copies
+// each trace first. It does not where the nodes could tamper with the files.
+static bool copies_traces(const struct cluster *c)
+{
+    return c->story != NULL && world_is_simulated();
+}
+
+enum trace_copy { COPY_MAKE, COPY_RESTORE, COPY_DISCARD };
+
+static void handle_trace_copies(const struct cluster *c, enum trace_copy action)
+{
+    for (int i = 0; i < c->count && copies_traces(c); i++) {
+        char *trace = cluster_path(c, "cnt/%s", c->members[i].name);
+        char *copy = cluster_path(c, "cnt/.%s", c->members[i].name);
+        if (action == COPY_RESTORE)
+            rename(copy, trace);
+        else if (action == COPY_DISCARD || kept_copy_file(trace, copy) <= 0)
+            unlink(copy);
+        free(copy);
+        free(trace);
+    }
 }
 
 // Removes what was logged during the audit, so that the logs end at the first
@@ -240,6 +265,7 @@ void audit_failure(struct cluster *c, struct failure first)
     // c->story is the test's event log. Without it, no logs are shown.
     if (c->story != NULL)
         note_log_sizes(c);
+    handle_trace_copies(c, COPY_MAKE);
     // What simulated nodes print from now on stays out of the test's output, so
     // that the failure appears right below the lines that led to it.
     output_end_sharing();
@@ -279,6 +305,7 @@ void audit_continue(struct cluster *c)
     judge_once(c);
     if (c->story != NULL)
         truncate_logs(c);
+    handle_trace_copies(c, COPY_RESTORE);
     trial_restore_notes(audit->notes);
     failure_report(audit->first);
 }
@@ -294,6 +321,7 @@ int64_t audit_deadline_ms(const struct cluster *c)
 // line. The caller frees it.
 char *audit_explain(const struct cluster *c, const char *message)
 {
+    handle_trace_copies(c, COPY_DISCARD); // the report shows the audit's calls
     const char *first = c->audit->first.text;
     int headline = (int)strcspn(message, "\n");
     return xasprintf("%.*s\nfirst sign: %.*s%s", headline, message,

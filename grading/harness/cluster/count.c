@@ -64,6 +64,8 @@ static struct sums sum_up(struct cluster *c, const char *from, const char *to,
     const char *counted = method != NULL ? method : "";
     if (focus_find(focus_keep_methods(), FOCUS_METHOD, counted) == NULL)
         focus_add(focus_now(), FOCUS_METHOD, slice_text(counted));
+    if (from != NULL)
+        focus_add(focus_now(), FOCUS_CALLER, slice_text(from));
     cluster_each(c, from, view, &callers);
     cluster_each(c, to, view, &servers);
     struct sums s = {0};

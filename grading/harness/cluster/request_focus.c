@@ -5,7 +5,6 @@
 // client.c adds each request to the focus, but does not know the labs' message
 // types. So this file walks a request by protobuf reflection, and recognizes
 // fields by their names: `key` is a key, and `instance` is a log slot.
-#include <inttypes.h>
 #include <string.h>
 
 #include "grading/harness/check/focus.h"
@@ -30,10 +29,8 @@ static void add_value(const ProtobufCFieldDescriptor *field, const void *values,
         const char *key = ((const char *const *)values)[index];
         focus_add(focus_now(), FOCUS_KEY, slice_text(key != NULL ? key : ""));
     } else if (is_64_bits && strcmp(field->name, "instance") == 0) {
-        char slot[32];
-        snprintf(slot, sizeof slot, "%" PRId64,
-                 ((const int64_t *)values)[index]);
-        focus_add(focus_now(), FOCUS_SLOT, slice_text(slot));
+        focus_add_number(focus_now(), FOCUS_SLOT,
+                         ((const int64_t *)values)[index]);
     }
 }
 

@@ -102,6 +102,16 @@ void cluster_log_call(struct cluster *c, const char *format, ...)
     cluster_fact(c, FACT_CALL, 0, 0, "");
 }
 
+void cluster_log_slot_call(struct cluster *c, int64_t slot, const char *format,
+                           ...)
+{
+    va_list args;
+    va_start(args, format);
+    tell(c, format, args);
+    va_end(args);
+    cluster_fact(c, FACT_CALL, 0, slot + 1, "");
+}
+
 void cluster_log_as(struct cluster *c, enum fact_kind kind, const char *format,
                     ...)
 {

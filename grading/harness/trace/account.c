@@ -15,7 +15,8 @@
 // The input is the run's timeline (timeline.h), a list of *items*. An item is
 // an event of a node if it has a `step`, and otherwise an action of the test.
 // Repeated calls form a *series*, which takes one line. rank.c has already
-// ranked the series, from 1 for the likeliest cause.
+// ranked the series, from 1 for the likeliest cause, and accused.c has marked
+// those that must be shown.
 #include "grading/harness/trace/account.h"
 
 #include <stdlib.h>
@@ -23,6 +24,7 @@
 
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/screen.h"
+#include "grading/harness/trace/accused.h"
 #include "grading/harness/trace/call_text.h"
 
 enum {
@@ -45,7 +47,7 @@ enum {
 enum line_kind {
     LINE_FAULT,     // a fault, a repair, or any other action
     LINE_TEST_CALL, // the test calls the code under test
-    LINE_MINOR,     // the setup of a node, or a node that exits by itself
+    LINE_MINOR,     // a node's setup or own exit, or a call for another slot
     LINE_CALL,      // a series of calls between nodes
     LINE_FUNCTIONS, // the functions that sent and answered the call above
 };
@@ -73,41 +75,56 @@ static void add_line(struct account *a, struct line line)
     a->lines[a->count++] = line;
 }
 
-// Returns whether the screen must show the series.
+// Returns whether the screen must grow to show the series, because of its rank.
 //
 // A series has a `relevance`, which says how closely it is related to the
 // failed check. Its `cost` adds a penalty for resembling a better series. Both
 // are RELEVANCE_ values, where lower is better (calls.h).
 //
-// Operations that the failure message cites have the best ranks. They are not
-// counted against the other series, so that there is room for a call that
-// explains them: if ranks 1 and 2 are cited, the series of rank 3 has place 1.
+// Calls that the failure message cites or accuses are not counted against the
+// other series, so that there is room for a call that explains them: if ranks 1
+// and 2 are cited, the series of rank 3 has place 1.
 static bool is_needed(const struct timeline *run, const struct series *series)
 {
     if (series->relevance == RELEVANCE_CITED)
         return series->rank <= NEEDED_CALLS;
     int place = series->rank;
     for (size_t i = 0; i < run->series_count; i++)
-        place -= run->series[i].relevance == RELEVANCE_CITED &&
-                 run->series[i].rank < series->rank;
+        place -= (run->series[i].relevance == RELEVANCE_CITED ||
+                  run->series[i].need == NEED_ACCUSED) &&
+                 run->series[i].rank != 0 && run->series[i].rank < series->rank;
     return place <= NEEDED_CALLS ||
            (series->cost <= CLOSE_COST && series->rank <= NEEDED_CLOSE_CALLS);
 }
 
-// Adds the series' line, and one for its functions. Skips a series that is
-// ranked too low, or not at all (rank 0).
+// Returns the rank of the series' line on the screen, or SCREEN_NEVER if the
+// series is ranked too low, or not at all (rank 0).
+static int screen_rank_of(const struct timeline *run,
+                          const struct series *series)
+{
+    if (series->need == NEED_ACCUSED)
+        return SCREEN_ALWAYS + 1; // the message comes first
+    if (series->need == NEED_EXPLAINS)
+        return SCREEN_NEEDED + 1;
+    if (series->rank == 0 || series->rank > CALLS_MAX)
+        return SCREEN_NEVER;
+    if (series->cost > RELEVANCE_EVENTFUL) // worse than an ordinary call
+        return SCREEN_ROUTINE + series->rank;
+    int tier = is_needed(run, series) ? SCREEN_NEEDED : SCREEN_CAUSE;
+    return tier + series->rank;
+}
+
+// Adds the series' line, and one for its functions.
 static void add_series(struct account *a, const struct series *series)
 {
-    if (series->rank == 0 || series->rank > CALLS_MAX)
+    int rank = screen_rank_of(a->run, series);
+    if (rank == SCREEN_NEVER)
         return;
     int64_t time_ns = a->run->items[call_effect(series->first)].time_ns;
-    int tier = is_needed(a->run, series) ? SCREEN_NEEDED : SCREEN_CAUSE;
-    if (series->cost > RELEVANCE_EVENTFUL) // worse than an ordinary call
-        tier = SCREEN_ROUTINE;
     add_line(a, (struct line){.ms = call_text_ms(a->p, time_ns),
                               .text = call_text_series(a->run, a->p, series),
                               .kind = LINE_CALL,
-                              .rank = tier + series->rank});
+                              .rank = rank});
     add_line(a, (struct line){.text = call_text_functions(a->run, series),
                               .kind = LINE_FUNCTIONS,
                               .rank = SCREEN_ROUTINE});
@@ -167,13 +184,23 @@ static bool is_exit(const struct timeline *run, size_t item)
     return true;
 }
 
+// Returns whether the failure accuses one slot, and the test's call another.
+static bool is_about_other_slot(const struct timeline *run,
+                                const struct fact *call)
+{
+    const struct subject *slot = focus_find(&run->focus, FOCUS_SLOT, NULL);
+    return slot != NULL && call->other != 0 &&
+           call->other - 1 != strtoll(slot->text, NULL, 10);
+}
+
 static enum line_kind kind_of(const struct timeline *run, size_t item)
 {
     if (timeline_effect(run, item, FACT_SET_UP) != NULL || is_exit(run, item))
         return LINE_MINOR;
-    if (timeline_effect(run, item, FACT_CALL) != NULL)
-        return LINE_TEST_CALL;
-    return LINE_FAULT;
+    const struct fact *call = timeline_effect(run, item, FACT_CALL);
+    if (call == NULL)
+        return LINE_FAULT;
+    return is_about_other_slot(run, call) ? LINE_MINOR : LINE_TEST_CALL;
 }
 
 // Adds a test action, unless it is a detail, the failure itself, or part of the
@@ -261,4 +288,8 @@ void account_print(const struct timeline *run, const struct printer *p)
         free(line->text);
     }
     free(a.lines);
+    char *counts = accused_count_calls(run);
+    if (counts != NULL)
+        fprintf(p->out, "%d 0 %s\n", SCREEN_ALWAYS + 1, counts);
+    free(counts);
 }

@@ -26,6 +26,7 @@
 #include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/symbols.h"
+#include "grading/harness/trace/evidence.h"
 
 enum {
     TEXT_BYTES = 100, // the usual limit on a printed message
@@ -290,18 +291,33 @@ static bool is_handled(const struct call *call)
            call->reply != NO_ITEM;
 }
 
-// Returns whether the server answered without making a call, although it made
-// one for the service's previous request. This can reveal skipped replication.
+// Returns whether any node is dead or paused at this item.
+static bool has_stopped_node(const struct timeline *run, size_t item)
+{
+    for (size_t i = 0; i < run->outage_count; i++) {
+        const struct outage *outage = &run->outages[i];
+        if (outage->kind != BAND_CUT && outage->first <= item &&
+            item < outage->end)
+            return true;
+    }
+    return false;
+}
+
+// Returns whether the server answered without making a call, although one was
+// made for the service's previous request. This can reveal skipped replication.
 static bool is_answered_alone(const struct timeline *run,
                               const struct call *call)
 {
     if (!is_handled(call) || has_calls_during(run, call))
         return false;
-    // Search backward for a request to the same server and service. The service
-    // is the part of "Service.Method" before the dot.
+    // Search backward for a request to the same service, which is the part of
+    // "Service.Method" before the dot. A server that has taken over may have no
+    // one left to call, so it is compared only with itself.
     const char *method = timeline_method(run, call->send);
+    bool may_be_alone = has_stopped_node(run, call->ran);
     for (const struct call *other = call; other-- > run->calls;)
-        if (is_handled(other) && other->target == call->target &&
+        if (is_handled(other) &&
+            (other->target == call->target || !may_be_alone) &&
             strncmp(timeline_method(run, other->send), method,
                     strcspn(method, ".")) == 0)
             return has_calls_during(run, other);
@@ -391,6 +407,17 @@ static void put_function(FILE *out, const char *what,
                 at.function);
 }
 
+// Protobuf does not send an empty field. Returns whether the request is one
+// that always has a value, and that value is empty.
+static bool has_empty_value(const struct timeline *run, size_t item)
+{
+    const char *method = timeline_method(run, item);
+    return (strcmp(method, "Paxos.Accept") == 0 ||
+            strcmp(method, "Paxos.Decide") == 0) &&
+           timeline_is_whole(run, item) &&
+           evidence_bytes(run, item, "value").size == 0;
+}
+
 char *call_text_series(const struct timeline *run, const struct printer *p,
                        const struct series *series)
 {
@@ -406,8 +433,9 @@ char *call_text_series(const struct timeline *run, const struct printer *p,
         fputs(" " CALL_TEXT_NO_NODE, out);
     char *request = call_text_message(run, p, call->send);
     char *outcome = call_text_outcome(run, p, call);
-    fprintf(out, ": %s(%s) -> %s", timeline_short_method(run, call->send),
-            request, outcome);
+    fprintf(out, ": %s(%s%s) -> %s", timeline_short_method(run, call->send),
+            request, has_empty_value(run, call->send) ? ", empty value" : "",
+            outcome);
     free(outcome);
     free(request);
     // Add the remarks: a delay, an answer without replication, and repetitions.
@@ -419,7 +447,9 @@ char *call_text_series(const struct timeline *run, const struct printer *p,
         fprintf(out, " at %.0f ms",
                 call_text_ms(p, run->items[call->end].time_ns));
     // `op` is set if the call belongs to an operation of the failed check.
-    if (call->op != NULL && series->count == 1 && is_answered_alone(run, call))
+    bool is_checked = call->op != NULL || (series->need == NEED_ACCUSED &&
+                                           call_is_by_client(run, call));
+    if (is_checked && series->count == 1 && is_answered_alone(run, call))
         fprintf(out, "; %s made no call meanwhile",
                 print_node(p, call->target));
     put_repetitions(out, run, p, series);

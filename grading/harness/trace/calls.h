@@ -67,6 +67,13 @@ enum relevance {
     RELEVANCE_NONE, // the call gets no rank
 };
 
+// Whether a report must show a series, whatever its rank (accused.h).
+enum need {
+    NEED_NONE,
+    NEED_EXPLAINS, // it is shown if the screen can grow enough
+    NEED_ACCUSED,  // it is always shown
+};
+
 // The calls of a series have the same caller, method, request, outcome and
 // `op`, but may go to different servers.
 struct series {
@@ -78,6 +85,7 @@ struct series {
     enum relevance relevance;
     int cost; // the relevance, raised if similar series have better ranks
     int rank; // 1 for the likeliest cause; 0 if the series has no rank
+    enum need need;
 };
 
 enum {

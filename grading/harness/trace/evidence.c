@@ -83,16 +83,49 @@ const ProtobufCMessageDescriptor *evidence_type(const struct timeline *run,
     return head->kind == TRACE_SEND ? method->input : method->output;
 }
 
+// Returns NULL if `type` is NULL or has no such field.
+static const ProtobufCFieldDescriptor *
+field_of(const ProtobufCMessageDescriptor *type, const char *name)
+{
+    if (type == NULL)
+        return NULL;
+    return protobuf_c_message_descriptor_get_field_by_name(type, name);
+}
+
+struct slice evidence_bytes(const struct timeline *run, size_t item,
+                            const char *name)
+{
+    const ProtobufCFieldDescriptor *wanted =
+        field_of(evidence_type(run, item), name);
+    struct slice rest = timeline_bytes(run, item);
+    struct wire_field field;
+    while (wanted != NULL && wire_next(&rest, &field))
+        if (field.number == wanted->id && field.type == WIRE_LENGTH)
+            return field.bytes;
+    return slice_of(NULL, 0);
+}
+
+bool evidence_shard(const struct timeline *run, size_t item, uint64_t *shard)
+{
+    const ProtobufCFieldDescriptor *id =
+        field_of(evidence_type(run, item), "id");
+    if (id == NULL || id->type != PROTOBUF_C_TYPE_MESSAGE)
+        return false;
+    const ProtobufCFieldDescriptor *field = field_of(id->descriptor, "shard");
+    if (field == NULL)
+        return false;
+    *shard = 0; // protobuf omits a field whose value is 0
+    wire_find_number(evidence_bytes(run, item, "id"), field->id, shard);
+    return true;
+}
+
 // Reads the numeric field `name` of a request. Returns false if its type is
 // unknown or has no such field.
 bool evidence_number(const struct timeline *run, size_t item, const char *name,
                      uint64_t *number)
 {
-    const ProtobufCMessageDescriptor *type = evidence_type(run, item);
-    if (type == NULL)
-        return false;
     const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field_by_name(type, name);
+        field_of(evidence_type(run, item), name);
     if (field == NULL)
         return false;
     *number = 0; // protobuf omits a field whose value is 0

@@ -58,6 +58,15 @@ const ProtobufCMessageDescriptor *evidence_type(const struct timeline *run,
 // Returns false if its type has no such field.
 bool evidence_slot(const struct timeline *run, size_t item, uint64_t *slot);
 
+// Reads the shard that a sent request names in its field `id`, as those between
+// groups do. Returns false if its type has no such field.
+bool evidence_shard(const struct timeline *run, size_t item, uint64_t *shard);
+
+// Returns a field of bytes of a sent request or a reply, borrowed from the
+// story. It is empty if the message's type is unknown or has no such field.
+struct slice evidence_bytes(const struct timeline *run, size_t item,
+                            const char *name);
+
 // Reads a numeric field of a sent request. Returns false, and leaves
 // *number unchanged, if the request's type is unknown or has no such field.
 bool evidence_number(const struct timeline *run, size_t item, const char *name,

@@ -44,7 +44,9 @@ enum fact_kind {
     FACT_PLAN = 12,   // the action happens only if a node reaches a point
     FACT_REPAIR = 13, // the action undoes a fault, and has no other effect
     FACT_SET_UP = 14, // the action prepares a node that has not started
-    FACT_CALL = 15,   // the test calls the code under test
+    // The test calls the code under test. `other` is 1 more than the slot of a
+    // log that the call is about, or else 0.
+    FACT_CALL = 15,
     FACT_KINDS,
 };
 

@@ -25,6 +25,7 @@
 // is *troubled* if it is lost, late, refused or unanswered.
 #include "grading/harness/trace/rank.h"
 
+#include "grading/harness/trace/accused.h"
 #include "grading/harness/trace/relevance.h"
 
 enum {
@@ -214,5 +215,6 @@ void rank_series(struct timeline *run)
     promote_examples(&s);
     for (int rank = 1; rank <= RANK_MAX; rank++)
         pick(&s, rank);
+    accused_mark(&s);
     relevance_survey_release(&s);
 }

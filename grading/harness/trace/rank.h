@@ -23,7 +23,7 @@ enum {
     RANK_MAX = 40,
 };
 
-// Sets the fields `relevance`, `cost` and `rank` of each series. Also sets
+// Sets each series' fields `relevance`, `cost`, `rank` and `need`. Also sets
 // run->failed to the last call of the client operation that failed the check.
 // If the test has timed out, call chain_find (chain.h) first. It finds the
 // calls that were stuck, and these get the best ranks.

@@ -164,8 +164,8 @@ void rank_mark_items(struct timeline *run)
         const struct series *series = &run->series[i];
         // Routine calls would only distract from a chain or a failed operation.
         bool has_cause = run->link_count > 0 || run->failed != NULL;
-        if (series->rank == 0 ||
-            (has_cause && series->relevance == RELEVANCE_ROUTINE))
+        bool is_routine = has_cause && series->relevance == RELEVANCE_ROUTINE;
+        if (series->need == NEED_NONE && (series->rank == 0 || is_routine))
             continue;
         // The server -1 stands for a name that no node has.
         for (int server = -1; server < (int)run->story->node_count; server++)

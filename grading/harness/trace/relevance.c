@@ -65,7 +65,7 @@ bool relevance_is_troubled(const struct survey *s, const struct call *call)
 // polls. A poll repeats the previous call and gets the same reply, as a
 // heartbeat does. Of a series of equal calls, the last one decides, so that the
 // first one counts as a poll too.
-static bool is_poll(const struct survey *s, const struct call *call)
+bool relevance_is_poll(const struct survey *s, const struct call *call)
 {
     return relevance_method(s, call)->polls > 0 ||
            (s->run->items[call->series->last->send].poll &&
@@ -146,7 +146,7 @@ static void mark_reactions(const struct survey *s)
                 timeline_effect(run, item, FACT_DETAIL) == NULL)
                 yet_to_react = UINT64_MAX;
         uint64_t caller_bit = UINT64_C(1) << run->items[call->send].step->node;
-        if ((yet_to_react & caller_bit) != 0 && !is_poll(s, call) &&
+        if ((yet_to_react & caller_bit) != 0 && !relevance_is_poll(s, call) &&
             !relevance_is_of_service(run, call, s->log)) {
             s->is_near_fault[call - run->calls] = true;
             yet_to_react &= ~caller_bit;
@@ -260,11 +260,12 @@ static bool is_in_focus(const struct survey *s, const struct call *call)
     if (evidence_concerns(&s->values, run, call) || is_counted(run, call))
         return true;
     if (call->op != NULL)
-        return !is_poll(s, call) || evidence_concerns(&s->keys, run, call);
+        return !relevance_is_poll(s, call) ||
+               evidence_concerns(&s->keys, run, call);
     // Of the server's calls during the failed operation, polls do not count,
     // because its other threads keep polling anyway.
     return run->failed != NULL && call_is_made_during(call, run->failed) &&
-           !is_poll(s, call) &&
+           !relevance_is_poll(s, call) &&
            (relevance_is_troubled(s, call) ||
             !relevance_is_of_service(run, call, s->log));
 }
@@ -349,7 +350,8 @@ enum relevance relevance_of(const struct survey *s, const struct call *call)
     bool is_notable = troubled || s->is_near_fault[call - run->calls];
     if (is_about_other_keys(s, call))
         return is_notable ? RELEVANCE_ROUTINE : RELEVANCE_NONE;
-    if (is_poll(s, call) || relevance_is_of_service(run, call, s->log))
+    if (relevance_is_poll(s, call) ||
+        relevance_is_of_service(run, call, s->log))
         return is_notable ? RELEVANCE_EVENTFUL : RELEVANCE_ROUTINE;
     return is_notable ? RELEVANCE_TROUBLED : RELEVANCE_EVENTFUL;
 }

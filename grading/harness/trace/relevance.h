@@ -66,6 +66,9 @@ struct method *relevance_method(const struct survey *s,
 // Returns whether the call is lost, late, refused or unanswered.
 bool relevance_is_troubled(const struct survey *s, const struct call *call);
 
+// Returns whether the call is a poll, or belongs to a method that mostly polls.
+bool relevance_is_poll(const struct survey *s, const struct call *call);
+
 // Returns whether the call goes to the same service as `method`, which is
 // "Service.Method" or NULL.
 bool relevance_is_of_service(const struct timeline *run,

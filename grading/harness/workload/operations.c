@@ -1,5 +1,6 @@
 // operations.c - operations of a key/value service, one by one.
 #define CLUSTER_NO_PLACES
+#include "grading/harness/check/focus.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/workload/reruns.h"
 #include "grading/workload.h"
@@ -245,6 +246,18 @@ void kv_expect_get_waiting(struct cluster *c, const char *client,
     kv_expect_waiting(c, client, 0);
 }
 
+// Has the report show the write with which the answer's difference begins.
+static void accuse_missing(const char *expected, struct slice got)
+{
+    size_t same = 0;
+    while (same < got.size && expected[same] != '\0' &&
+           (unsigned char)expected[same] == got.data[same])
+        same++;
+    const char *missing = expected + same;
+    focus_add(focus_now(), FOCUS_MISSING,
+              slice_of(missing, strnlen(missing, FOCUS_TEXT_BYTES - 1)));
+}
+
 void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
                       const char *value)
 {
@@ -258,14 +271,15 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
                             ended, shown, (const char *)got.data);
     if (value == NULL)
         return;
+    if (answer->found && slice_equal(got, slice_text(value)))
+        return;
+    accuse_missing(value, got);
     if (!answer->found && !is_refusal(answer))
         unit_answers_begin();
     if (!answer->found)
         cluster_fail(c,
                      "%s: the value should be '%.*s', and there is none (%s)",
                      ended, SHOWN, value, status_name(answer));
-    if (slice_equal(got, slice_text(value)))
-        return;
     char *rerun = reruns_find_in_value(ended_by, slice_text(value), got);
     cluster_fail_answer(c, "%s: the value should be '%.*s', and is '%.*s'%s%s",
                         ended, SHOWN, value, shown, (const char *)got.data,

@@ -166,6 +166,16 @@ static void fails_after_many_polls(void)
     expect_false(tick(101));
 }
 
+// The accused call changes nothing, and 100 polls follow it.
+static void fails_long_after_the_accused_call(void)
+{
+    tick(7);
+    for (int i = 0; i < 100; i++)
+        tick(1 + i % 2);
+    unit_accuse("tick(%d)", 7);
+    expect_false(tick(101));
+}
+
 static void fails_while_muted(void)
 {
     tick(1);
@@ -206,6 +216,12 @@ START_TEST(calls_are_listed)
         fails_after_many_polls,
         "tick(101) is true; expected false\nthe calls:\n"
         "  tick(0) -> false; now idle 1\n"
+        "... tick(1) -> false\n  tick(2) -> false\n" FOUR_POLLS FOUR_POLLS
+            FOUR_POLLS FOUR_POLLS "  tick(101) -> true");
+    expect_message(
+        fails_long_after_the_accused_call,
+        "tick(101) is true; expected false\nthe calls:\n"
+        "  tick(7) -> false\n"
         "... tick(1) -> false\n  tick(2) -> false\n" FOUR_POLLS FOUR_POLLS
             FOUR_POLLS FOUR_POLLS "  tick(101) -> true");
     expect_message(fails_while_muted, "ticks is 0; expected 1");

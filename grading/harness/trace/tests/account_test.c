@@ -8,6 +8,7 @@
 //
 // The first number is the line's rank on the screen. Its last digits give the
 // order of importance, so 1001 is the most important call and 1002 the next.
+// A call that the failure accuses has the rank 1, and is always shown.
 // The second number is 1 for a fault, 2 for a direct call by the test, and
 // otherwise 0. The time follows: each added event takes 1 ms, so an answered
 // call takes 4.
@@ -72,7 +73,7 @@ START_TEST(a_retry_shows_the_fields_that_changed)
         fixture_text(f, account_print),
         "1002 0    1 ms c1 to s1: Say(text \"k\", number 1) -> executed 1 "
         "(reply lost)\n"
-        "1001 0    5 ms c1 to s1: Say(text \"k\", number 2) -> executed 2\n"
+        "1 0    5 ms c1 to s1: Say(text \"k\", number 2) -> executed 2\n"
         "1003 0    7 ms s1 to s2: Ask({1: \"z\"}) -> {2: \"ok\"}\n");
 }
 END_TEST
@@ -124,7 +125,7 @@ START_TEST(cited_operations_and_their_key_rank_first)
     ck_assert_ptr_null(strstr(text, "004 0 ")); // no fourth call is listed
     expect_parts(text, "1002 0    1 ms c1 to s1: Say",
                  "1003 0    5 ms s1 to s2: Ask({1: \"k\"}",
-                 "1001 0  157 ms c1 to s1: Say");
+                 "\n1 0  157 ms c1 to s1: Say");
 }
 END_TEST
 

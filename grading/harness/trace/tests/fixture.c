@@ -95,8 +95,8 @@ void add_action(struct fixture *f, const char *text, enum fact_kind kind,
 // is the caller and `target` the server, even in a reply. A node that receives
 // a message also learns its sender's entry of the clock.
 static void append_event(struct fixture *f, int node, enum trace_kind kind,
-                         enum method method, int source, int target,
-                         uint64_t id, const char *body)
+                         int method, int source, int target, uint64_t id,
+                         const char *body)
 {
     struct story_node *trace = &f->story.nodes[node];
     uint32_t *clock = f->clocks[node];
@@ -163,6 +163,20 @@ void add_call_between(struct fixture *f, int source, int target, uint64_t id,
     add_event_between(f, target, TRACE_RECEIVE, source, target, id, request);
     add_event_between(f, target, TRACE_REPLY, source, target, id, reply);
     add_event_between(f, source, TRACE_ANSWER, source, target, id, reply);
+}
+
+// The call's id is the time at which it begins.
+void add_named_call(struct fixture *f, const char *name, int source, int target,
+                    const char *request, const char *reply)
+{
+    int method = 0; // the same at each node, since all have the same methods
+    for (int i = 0; i < FIXTURE_NODES; i++)
+        method = count_method(f->story.nodes[i].counts, name);
+    uint64_t id = (uint64_t)f->now_ns;
+    append_event(f, source, TRACE_SEND, method, source, target, id, request);
+    append_event(f, target, TRACE_RECEIVE, method, source, target, id, request);
+    append_event(f, target, TRACE_REPLY, method, source, target, id, reply);
+    append_event(f, source, TRACE_ANSWER, method, source, target, id, reply);
 }
 
 const struct timeline *fixture_analyze(struct fixture *f)

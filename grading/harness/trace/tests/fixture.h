@@ -80,6 +80,10 @@ void add_call(struct fixture *f, uint64_t id, const char *request,
 void add_call_between(struct fixture *f, int source, int target, uint64_t id,
                       const char *request, const char *reply);
 
+// Adds an answered call of any method, whose name is "Service.Method".
+void add_named_call(struct fixture *f, const char *name, int source, int target,
+                    const char *request, const char *reply);
+
 // Analyzes the run so far. The result is valid until the next analysis.
 const struct timeline *fixture_analyze(struct fixture *f);
 

@@ -1,0 +1,177 @@
+// accused_test.c - tests that a failure's first screen has the event that its
+// message accuses (accused.h).
+//
+// Each test makes up a run (fixture.h) that begins with the accused call, and
+// then buries that call under later calls and faults. The screen is printed by
+// the code that a student's terminal gets it from, with no room to spare.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/runtime/alloc.h"
+#include "grading/harness/check/block.h"
+#include "grading/harness/check/unit.h"
+#include "grading/harness/trace/account.h"
+#include "grading/harness/trace/diagnosis.h"
+#include "grading/harness/trace/tests/fixture.h"
+
+enum {
+    NOISE_CALLS = 60,
+    NOISE_FAULTS = 12,
+    FIRST_NOISE_ID = 100,
+};
+
+// The messages are in protobuf's encoding.
+static const char append_x[] = "\x08\x02\x12\x01k\x1a\x01x\x28\x01";
+static const char append_y[] = "\x08\x02\x12\x01k\x1a\x01y\x28\x02";
+static const char get[] = "\x12\x01k";
+
+// Adds lost calls between the servers, which rank well, and many faults.
+static void add_noise(struct fixture *f)
+{
+    for (int i = 1; i <= NOISE_CALLS; i++) {
+        const char request[] = {'\x0a', '\x01', 'k', '\x10', (char)i, '\0'};
+        uint64_t id = FIRST_NOISE_ID + (uint64_t)i;
+        add_event_between(f, SERVER, TRACE_SEND, SERVER, BACKUP, id, request);
+        add_event_between(f, SERVER, TRACE_LOST_REQUEST, SERVER, BACKUP, id,
+                          "");
+    }
+    for (int i = 0; i < NOISE_FAULTS; i++)
+        add_action(f, "cut links between s1 and s2", FACT_FAULT, SERVER, 0);
+}
+
+// Writes the file `stubs`, and prints the contents of the file `story`.
+static void print_parts(const struct timeline *run, const struct printer *p)
+{
+    char *stubs = diagnosis_stubs(run);
+    fixture_write("stubs", stubs);
+    free(stubs);
+    account_print(run, p);
+}
+
+// Returns the report on a terminal of one row, which the caller frees. Frees
+// the fixture.
+static char *screen_of(struct fixture *f)
+{
+    char *story = fixture_text(f, print_parts);
+    fixture_write("story", story);
+    free(story);
+    struct trial trial = {.cause = CAUSE_CHECK, .message = (char[]){"wrong"}};
+    const struct block report = {
+        .suite = "s",
+        .test = &(struct graded_test){.name = "t", .claim = "It is right."},
+        .trial = &trial,
+        .program = "test",
+        .folder = ".",
+        .rows = 1,
+        .columns = 200};
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    block_print(out, &report);
+    fclose(out);
+    return text;
+}
+
+START_TEST(an_operation_is_shown)
+{
+    struct fixture *f = fixture_with_focus("operation 0 1004000000 c1\n");
+    add_named_call(f, "KeyValue.Get", CLIENT, SERVER, get, "");
+    add_noise(f);
+    expect_parts(screen_of(f), "wrong", "aim    It is right.",
+                 "c1 to s1: Get(\"k\")");
+}
+END_TEST
+
+// c1 appends x and y, and its Get of the key comes after the noise.
+static char *screen_of_wrong_value(const char *missing)
+{
+    char *focus = xasprintf("operation 1100000000 9000000000 c1\nkey 0 0 k\n"
+                            "missing 0 0 %s\n",
+                            missing);
+    struct fixture *f = fixture_with_focus(focus);
+    free(focus);
+    add_named_call(f, "KeyValue.Append", CLIENT, SERVER, append_x, "");
+    add_named_call(f, "KeyValue.Append", CLIENT, SERVER, append_y, "");
+    add_noise(f);
+    add_named_call(f, "KeyValue.Get", CLIENT, SERVER, get, "");
+    return screen_of(f);
+}
+
+START_TEST(a_keys_missing_write_is_shown)
+{
+    expect_parts(screen_of_wrong_value("xy"), "Append(\"k\", \"x\"", "Get(");
+    // No write has this value, so the last one is shown.
+    expect_parts(screen_of_wrong_value("z"), "Append(\"k\", \"y\"", "Get(");
+}
+END_TEST
+
+START_TEST(a_slot_is_shown_with_its_counts)
+{
+    struct fixture *f = fixture_with_focus("slot 0 0 4\n");
+    add_named_call(f, "Paxos.Prepare", SERVER, BACKUP, "\x08\x04\x10\x10", "");
+    add_named_call(f, "Paxos.Accept", SERVER, BACKUP, "\x08\x04\x10\x10", "");
+    add_named_call(f, "Paxos.Accept", SERVER, BACKUP, "\x08\x05\x10\x10", "");
+    add_noise(f);
+    expect_parts(screen_of(f), "Accept(instance 4, ballot 16, empty value)",
+                 "calls about instance 4: 1 Prepare, 1 Accept\n");
+
+    f = fixture_with_focus("slot 0 0 4\n");
+    add_noise(f);
+    expect_parts(screen_of(f), "calls about instance 4: none\n");
+}
+END_TEST
+
+START_TEST(a_shard_is_shown)
+{
+    static const char shard_3[] = "\x0a\x04\x08\x02\x10\x03";
+    static const char shard_4[] = "\x0a\x04\x08\x02\x10\x04";
+    struct fixture *f = fixture_with_focus("shard 0 0 3\n");
+    add_named_call(f, "Shards.Fetch", SERVER, BACKUP, shard_3, "");
+    add_named_call(f, "Shards.Delete", SERVER, BACKUP, shard_3, "");
+    add_named_call(f, "Shards.Fetch", SERVER, BACKUP, shard_4, "");
+    add_noise(f);
+    expect_parts(screen_of(f), "Fetch(number 2, shard 3",
+                 "Delete(number 2, shard 3");
+}
+END_TEST
+
+START_TEST(a_method_is_shown)
+{
+    struct fixture *f = fixture_with_focus("method 0 0 Paxos.Prepare\n");
+    add_named_call(f, "Paxos.Prepare", SERVER, BACKUP, "\x08\x04\x10\x10", "");
+    add_noise(f);
+    expect_parts(screen_of(f), "s1 to s2: Prepare(instance 4");
+}
+END_TEST
+
+START_TEST(nodes_that_called_a_stub_are_named)
+{
+    struct fixture *f = fixture_new();
+    count_set_unsolved(f->story.nodes[SERVER].counts, "?3b catch_up");
+    count_set_unsolved(f->story.nodes[BACKUP].counts, "?3b catch_up");
+    add_noise(f);
+    expect_parts(
+        screen_of(f),
+        "stub   s1 s2 called catch_up (part 3b), which is still a stub\n");
+}
+END_TEST
+
+int main(int argc, char **argv)
+{
+    const struct unit_test tests[] = {
+        {"grading", "the accused operation is shown, after the aim",
+         an_operation_is_shown, 0},
+        {"grading", "the write that a wrong value lacks is shown",
+         a_keys_missing_write_is_shown, 0},
+        {"grading", "the accused slot is shown, and its calls are counted",
+         a_slot_is_shown_with_its_counts, 0},
+        {"grading", "the moves of the accused shard are shown",
+         a_shard_is_shown, 0},
+        {"grading", "a call of the accused method is shown", a_method_is_shown,
+         0},
+        {"grading", "nodes that have called a stub are named",
+         nodes_that_called_a_stub_are_named, 0},
+    };
+    return unit_main(argc, argv, "accused", tests,
+                     sizeof tests / sizeof tests[0]);
+}
