@@ -126,7 +126,8 @@ void donor_begin(struct donor *d, const struct shards_task *task)
 
 // A frozen shard may be missing for a moment: another server of our group has
 // installed it and had it deleted, and this server has not applied that yet. If
-// it is missing for longer, something is wrong with the donor's options.
+// it is missing for longer, either the protocol or the donor's options are
+// wrong.
 static void warn_of_no_shard(struct donor *d)
 {
     if (d->warned || d->failures < ROUNDS_MAX * d->group->n_servers)
@@ -135,8 +136,9 @@ static void warn_of_no_shard(struct donor *d)
     const char *server = server_of(d);
     log_warn("mover",
              "shard %u should come from group %" PRIu64
-             ", but %s does not have it: does %s run with --gid %" PRIu64
-             ", and with all servers of that group among its --peers?",
+             ", but %s does not have it; either it was deleted before this "
+             "server installed it, or %s does not run with --gid %" PRIu64
+             " and with all servers of that group among its --peers",
              d->task.id.shard, d->group->gid, server, server, d->group->gid);
 }
 

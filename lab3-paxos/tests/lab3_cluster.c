@@ -46,6 +46,19 @@ static void print_slot(struct cluster *c, const char *name, FILE *out)
     rpc_answer_release(&answer);
 }
 
+// Prints the first instance that each peer needs, once one has called Done.
+static void print_needs(const Px__PaxosStatusReply *s, FILE *out)
+{
+    bool has_done = false;
+    for (size_t i = 0; i < s->n_peers; i++)
+        has_done = has_done || s->peers[i]->min > 0;
+    if (!has_done)
+        return;
+    fputs("; needs", out);
+    for (size_t i = 0; i < s->n_peers; i++)
+        fprintf(out, " %s:%" PRId64, s->peers[i]->name, s->peers[i]->min);
+}
+
 static void print_instances(struct cluster *c, const char *name, FILE *out)
 {
     struct rpc_method method = {&px__paxos_inspect__descriptor, "Status"};
@@ -56,10 +69,9 @@ static void print_instances(struct cluster *c, const char *name, FILE *out)
             (const Px__PaxosStatusReply *)answer.reply;
         fprintf(out,
                 "Min %" PRId64 ", Max %" PRId64 ", %" PRIu64
-                " instances, ballot %" PRIu64 "; needs",
+                " instances, ballot %" PRIu64,
                 s->min, s->max, s->instances, s->ballot);
-        for (size_t i = 0; i < s->n_peers; i++)
-            fprintf(out, " %s:%" PRId64, s->peers[i]->name, s->peers[i]->min);
+        print_needs(s, out);
     } else {
         fprintf(out, "does not answer");
     }

@@ -11,6 +11,7 @@
 #include "common/runtime/alloc.h"
 #include "grading/audit.h"
 #include "grading/harness/check/expect.h"
+#include "grading/harness/check/focus.h"
 
 enum {
     PEERS_MAX = 8,
@@ -31,6 +32,7 @@ struct known {
     struct value values[VALUES_MAX]; // those proposed: one may be decided
     unsigned count;
     const struct value *decided; // one of them
+    unsigned first_peer;         // to answer that `decided` is decided
     enum fate at[PEERS_MAX];     // the last answer of each peer
 };
 
@@ -178,15 +180,20 @@ static void note_decided(struct peers *p, const char *name, int64_t instance,
                             "%s answers that instance %" PRId64
                             " is decided: %s, which no peer has proposed",
                             name, instance, show(data, size, a));
-    if (k->decided == NULL)
+    if (k->decided == NULL) {
         k->decided = value;
-    if (k->decided != value)
-        cluster_fail_answer(p->c,
-                            "%s answers that instance %" PRId64
-                            " is decided: %s; another peer, or the same one "
-                            "earlier, has answered: %s",
-                            name, instance, show(data, size, a),
-                            show(k->decided->data, k->decided->size, b));
+        k->first_peer = number_of(p, name);
+    }
+    if (k->decided == value)
+        return;
+    focus_add(focus_now(), FOCUS_NODE, slice_text(names[k->first_peer]));
+    cluster_fail_answer(
+        p->c,
+        "%s answers that instance %" PRId64
+        " is decided: %s; another peer, or the same one "
+        "earlier, has answered: %s\nthat earlier answer came from %s",
+        name, instance, show(data, size, a),
+        show(k->decided->data, k->decided->size, b), names[k->first_peer]);
 }
 
 static const char *const fates[] = {"pending", "decided", "forgotten"};
@@ -238,8 +245,8 @@ bool peers_start_bytes(struct peers *p, const char *name, int64_t instance,
                        struct slice value)
 {
     allow(p, instance, value.data, value.size);
-    cluster_log_call(p->c, "%s: Start(%" PRId64 ", %s)", name, instance,
-                     unit_quoted(value));
+    cluster_log_slot_call(p->c, instance, "%s: Start(%" PRId64 ", %s)", name,
+                          instance, unit_quoted(value));
     Px__StartRequest request = PX__START_REQUEST__INIT;
     request.instance = instance;
     request.value.data = (uint8_t *)value.data;
@@ -324,8 +331,9 @@ static Px__ProposeRequest to_propose(struct peers *p, const char *name,
                                      int ticks)
 {
     allow(p, instance, value, strlen(value));
-    cluster_log_call(p->c, "%s: Propose(%" PRId64 ", %s) for %d ticks", name,
-                     instance, unit_quoted(slice_text(value)), ticks);
+    cluster_log_slot_call(p->c, instance,
+                          "%s: Propose(%" PRId64 ", %s) for %d ticks", name,
+                          instance, unit_quoted(slice_text(value)), ticks);
     Px__ProposeRequest request = PX__PROPOSE_REQUEST__INIT;
     request.instance = instance;
     request.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
@@ -377,8 +385,11 @@ bool peers_propose(struct peers *p, const char *name, int64_t instance,
     return peers_propose_fate(p, name, instance, value, ticks) == FATE_DECIDED;
 }
 
-static Px__WaitRequest to_wait(int64_t instance, int ticks)
+static Px__WaitRequest to_wait(struct peers *p, const char *name,
+                               int64_t instance, int ticks)
 {
+    cluster_log_slot_call(p->c, instance, "%s: Wait(%" PRId64 ") for %d ticks",
+                          name, instance, ticks);
     Px__WaitRequest request = PX__WAIT_REQUEST__INIT;
     request.instance = instance;
     request.timeout_ms = (uint32_t)(ticks * cluster_tick_ms());
@@ -388,14 +399,14 @@ static Px__WaitRequest to_wait(int64_t instance, int ticks)
 void peers_begin_wait(struct peers *p, const char *name, int64_t instance,
                       int ticks)
 {
-    Px__WaitRequest request = to_wait(instance, ticks);
+    Px__WaitRequest request = to_wait(p, name, instance, ticks);
     begin_call(p, name, "Wait", &request.base);
 }
 
 enum fate peers_wait(struct peers *p, const char *name, int64_t instance,
                      int ticks)
 {
-    Px__WaitRequest request = to_wait(instance, ticks);
+    Px__WaitRequest request = to_wait(p, name, instance, ticks);
     return ask_for_fate(p, name, "Wait", &request.base, instance);
 }
 
@@ -449,23 +460,44 @@ bool peers_all_know(struct peers *p, const char *list, int64_t instance)
     return all;
 }
 
+// Writes the peers' last answers, as in "s1 decided, s2 pending".
+static void print_answers(struct peers *p, const char *list, int64_t instance,
+                          char *text, size_t size)
+{
+    FILE *out = fmemopen(text, size, "w");
+    char name[16];
+    for (const char *comma = ""; next_name(&list, name); comma = ", ")
+        fprintf(out, "%s%s %s", comma, name,
+                fates[known_of(p, instance)->at[number_of(p, name)]]);
+    fclose(out);
+}
+
 void peers_await(struct peers *p, const char *list, int64_t instance, int ticks)
 {
-    struct cluster_wait wait = cluster_wait_for(
-        cluster_wait_begin(p->c, "", ticks, NULL, 0),
-        " instance %" PRId64 " is decided at %s", instance, list);
-    while (!peers_all_know(p, list, instance)) // ends: when the time is over
+    struct cluster_wait wait = cluster_wait_begin(p->c, "", ticks, NULL, 0);
+    while (!peers_all_know(p, list, instance)) { // ends: when the time is over
+        char answers[PEERS_MAX * 16];
+        print_answers(p, list, instance, answers, sizeof answers);
+        wait = cluster_wait_for(
+            wait, " instance %" PRId64 " is decided at %s; Status says %s",
+            instance, list, answers);
         cluster_wait_more(&wait);
+    }
 }
 
 void peers_expect_none(struct peers *p, const char *list, int64_t instance,
                        int ticks)
 {
-    struct cluster_wait wait = cluster_wait_for(
-        cluster_wait_begin(p->c, "", ticks, NULL, 0),
-        " instance %" PRId64 " is decided at one of %s", instance, list);
-    while (cluster_wait_not(&wait, peers_know(p, list, instance) > 0))
-        continue; // ends: when the time is over
+    struct cluster_wait wait = cluster_wait_begin(p->c, "", ticks, NULL, 0);
+    do { // ends: when the time is over
+        char name[16];
+        for (const char *rest = list; next_name(&rest, name);)
+            if (peers_fate(p, name, instance) == FATE_DECIDED)
+                cluster_fail(p->c,
+                             "%s answers that instance %" PRId64
+                             " is decided; none of %s can know that yet",
+                             name, instance, list);
+    } while (cluster_wait_not(&wait, false));
 }
 
 void peers_ask(struct peers *p, const char *list, int64_t instance)

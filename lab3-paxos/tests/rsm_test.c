@@ -124,7 +124,7 @@ static int submit(struct replica *r, const char *operation, int64_t timeout_ms,
 // What each replica says of itself, for a failure.
 static const char *states(void)
 {
-    static char text[REPLICAS * 200];
+    static char text[REPLICAS * 256];
     size_t used = 0;
     for (size_t i = 0; i < REPLICAS; i++) {
         if (replicas[i].node == NULL)
@@ -134,8 +134,8 @@ static const char *states(void)
         used += (size_t)snprintf(
             text + used, sizeof text - used,
             "\ns%zu: next slot %" PRId64 ", %" PRIu64
-            " operations applied, %zu wait; its log has slots %" PRId64
-            " to %" PRId64,
+            " operations applied, %zu wait; its log has forgotten the slots "
+            "below %" PRId64 " (done), and its highest is %" PRId64,
             i + 1, s.next, s.applied, s.waiting, log->lowest(log->self),
             log->highest(log->self));
     }
@@ -265,24 +265,28 @@ static void operations_run_once_in_one_order(void *arg)
 {
     begin();
     run_workers(true);
-    unsigned seen[THREADS * EACH] = {0};
+    // Where each number was replied. There are as many numbers as replies.
+    const struct replica *replied_at[THREADS * EACH] = {NULL};
     for (size_t i = 0; i < THREADS; i++)
         for (size_t k = 0; k < EACH; k++) {
             expect_lt(workers[i].numbers[k], THREADS * EACH,
                       "the reply of rsm_submit, which counts the operations "
                       "applied before it,");
-            seen[workers[i].numbers[k]]++;
+            uint64_t number = workers[i].numbers[k];
+            if (replied_at[number] != NULL)
+                ck_abort_msg(
+                    "two calls of rsm_submit, at %s and at %s, both reply that "
+                    "%" PRIu64 " operations were applied before theirs; in one "
+                    "log, only one operation has that place%s",
+                    node_name(replied_at[number]->node),
+                    node_name(workers[i].at->node), number, states());
+            replied_at[number] = workers[i].at;
             // A thread's own operations keep their order.
             if (k > 0)
                 expect_gt(workers[i].numbers[k], workers[i].numbers[k - 1],
                           "the place in the log that a thread's next "
                           "rsm_submit reports");
         }
-    for (size_t i = 0; i < THREADS * EACH; i++)
-        expect_eq(seen[i], 1,
-                  "the number of rsm_submit calls that got the reply of "
-                  "operation %zu",
-                  i);
     expect_equal_states(THREADS * EACH);
     expect_outcomes(THREADS * EACH);
     end();

@@ -168,12 +168,16 @@ static void await_done(struct replica *r, int64_t slots)
     for (; !is_done && clock_now_ms() < deadline_ms;
          is_done = slow_is_done(slots))
         clock_sleep_ms(1);
+    int64_t next = rsm_status(r->rsm).next;
+    unit_accuse("slot %d", (int)(next < slots ? next : slots - 1));
     expect_ge(
-        rsm_status(r->rsm).next, slots, "%s, rsm_status().next",
+        next, slots, "%s, rsm_status().next",
         is_done ? "after the replica's call of done"
                 : "long after another replica has started a slot and crashed");
-    ck_assert_msg(slow_is_done(slots),
-                  "a replica has applied a slot, but does not call done");
+    ck_assert_msg(
+        slow_is_done(slots),
+        "the replica has applied slot %d, but does not call done for it",
+        (int)slots - 1);
 }
 
 void expect_patience(void)
@@ -184,6 +188,7 @@ void expect_patience(void)
     stop_slow_replica(&r);
     for (int slot = 0; slot < 2; slot++) {
         int waited_ms = (int)(slow.filled_ms[slot] - slow.started_ms[slot]);
+        unit_accuse("slot %d", slot);
         ck_assert_msg(
             waited_ms >= 0,
             "slot %d gets no proposal from catch_up (through propose_batch), "
@@ -220,6 +225,7 @@ void expect_no_gap_after_a_late_decision(void)
     await_done(&r, 1);
     clock_sleep_ms(2L * TICK_MS); // time for a wrong proposal
     stop_slow_replica(&r);
+    unit_accuse("propose");
     ck_assert_msg(slow.filled_ms[1] == 0,
                   "slot 0 was decided just after the wait for it had timed "
                   "out; the replica has applied it, and proposes for slot 1, "
@@ -264,6 +270,7 @@ void expect_a_gap_to_be_tried_again(void)
     int64_t deadline_ms = clock_now_ms() + 2L * SOON_MS;
     while (!slow_is_done(1) && clock_now_ms() < deadline_ms)
         clock_sleep_ms(TICK_MS);
+    unit_accuse("propose");
     ck_assert_msg(slow_is_done(1),
                   "a gap stays: without a quorum, a client's thread proposed "
                   "for slot 0 until its deadline. Later there is a quorum, but "
@@ -319,6 +326,7 @@ void expect_one_proposer_until_the_deadline(void)
     expect_enum(unit_err, err, ERR_TIMEOUT,
                 "with a log that decides nothing, rsm_submit");
     stop_slow_replica(&r);
+    unit_accuse("propose");
     ck_assert_msg(took_ms < LATE_MS || stuck.until_ms - begun_ms < LATE_MS,
                   "rsm_submit had a deadline after %d ms, and returned after "
                   "%d: propose got a later deadline than the client's",
@@ -327,9 +335,11 @@ void expect_one_proposer_until_the_deadline(void)
                   "%d threads are in propose at the same time: a gap is filled "
                   "through group commit, which lets one thread propose",
                   stuck.most);
+    unit_accuse("done");
     ck_assert_msg(slow.done == 0,
-                  "propose has timed out, and the replica "
-                  "calls done for a slot that it has not applied");
+                  "propose has timed out, and the replica calls done for "
+                  "slot %d, which it has not applied",
+                  (int)slow.done - 1);
 }
 
 // Other replicas win the slots 0 and 1, and then the quorum is lost.
@@ -349,6 +359,7 @@ void expect_done_after_each_slot(void)
     submit_until(&r, clock_now_ms() + WAIT_MS / 4);
     await_done(&r, 2);
     stop_slow_replica(&r);
+    unit_accuse("done");
     ck_assert_msg(slow.done == 2,
                   "the replica has applied the slots 0 and 1, and calls done "
                   "for slot %d",

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "grading/harness/check/focus.h"
 #include "grading/store_audit.h"
 #include "grading/workload.h"
 #include "lab4-shardkv/config.h"
@@ -83,9 +84,20 @@ static void await_group(struct cluster *c, char group)
     }
 }
 
+// A failed check of a key also accuses the moves of the key's shard.
+static void describe_failure(struct cluster *c, FILE *out)
+{
+    const struct subject *key = focus_find(focus_now(), FOCUS_KEY, NULL);
+    if (key != NULL)
+        focus_add_number(
+            focus_now(), FOCUS_SHARD,
+            (int64_t)config_shard_of(slice_text(key->text), shard_count));
+    describe_groups(c, out);
+}
+
 void start_groups(struct cluster *c, const char *groups)
 {
-    cluster_describe(c, describe_groups);
+    cluster_describe(c, describe_failure);
     store_audit_begin(c);
     for (int i = 1; i <= REPLICAS; i++) {
         char name[8];
@@ -393,6 +405,7 @@ static bool is_in_state(struct cluster *c, const char *server, unsigned shard,
     struct rpc_answer answer;
     const Shard__ShardsStatusReply *r = ask_status(c, server, &answer);
     bool is = shard < r->n_shards && r->shards[shard]->state == state;
+    focus_add_number(focus_now(), FOCUS_SHARD, shard);
     rpc_answer_release(&answer);
     return is;
 }
@@ -449,26 +462,52 @@ void never_serving(struct cluster *c, const char *server, unsigned shard,
           shard);
 }
 
-// Has this server the configuration `o`, and exactly its group's shards?
+// A server that is not settled, and what it has reported.
+struct straggler {
+    char name[8];
+    uint64_t number;   // of its configuration
+    int shard;         // the first one in a wrong state; -1 if that is unknown
+    const char *state; // of that shard
+};
+
+static const char *state_text(Shard__ShardStatus__State state)
+{
+    if (state == SHARD__SHARD_STATUS__STATE__SERVING)
+        return "serves";
+    if (state == SHARD__SHARD_STATUS__STATE__INCOMING)
+        return "waits for";
+    return "does not serve";
+}
+
+// Returns whether the server has the configuration `o`, and exactly its group's
+// shards. If not, describes it in *straggler.
 static bool is_settled(struct cluster *c, const char *server,
-                       const struct owners *o)
+                       const struct owners *o, struct straggler *straggler)
 {
     struct rpc_answer answer;
     const Shard__ShardsStatusReply *r = ask_status(c, server, &answer);
     bool settled = r->config != NULL && r->config->number == o->number &&
                    r->n_shards == shard_count;
-    for (unsigned s = 0; s < shard_count && settled; s++)
+    struct straggler seen = {
+        .number = r->config != NULL ? r->config->number : 0, .shard = -1};
+    snprintf(seen.name, sizeof seen.name, "%s", server);
+    for (unsigned s = 0; s < shard_count && settled; s++) {
         settled =
             r->shards[s]->state == (owner_of(o, s) == server[0]
                                         ? SHARD__SHARD_STATUS__STATE__SERVING
                                         : SHARD__SHARD_STATUS__STATE__ABSENT);
+        seen.shard = (int)s;
+        seen.state = state_text(r->shards[s]->state);
+    }
+    if (!settled)
+        *straggler = seen;
     rpc_answer_release(&answer);
     return settled;
 }
 
 // How many servers of the group are settled, and how many are alive.
 static int count_settled(struct cluster *c, char group, const struct owners *o,
-                         int *alive)
+                         int *alive, struct straggler *straggler)
 {
     int settled = 0;
     *alive = 0;
@@ -478,37 +517,54 @@ static int count_settled(struct cluster *c, char group, const struct owners *o,
         if (cluster_has_ended(c, name) || cluster_is_paused(c, name))
             continue;
         ++*alive;
-        settled += is_settled(c, name, o);
+        settled += is_settled(c, name, o, straggler);
     }
     return settled;
 }
 
 static bool are_settled(struct cluster *c, const char *groups, bool all,
-                        const struct owners *o)
+                        const struct owners *o, struct straggler *straggler)
 {
     for (const char *g = groups; *g != '\0'; g++) {
         int alive;
-        int settled = count_settled(c, *g, o, &alive);
+        int settled = count_settled(c, *g, o, &alive, straggler);
         if (all ? settled < alive : 2 * settled <= REPLICAS)
             return false;
     }
     return true;
 }
 
+// Says what the straggler has reported, and makes it the subject of a failure.
+static void accuse(const struct straggler *s, char *text, size_t size)
+{
+    if (s->name[0] == '\0') // too few servers are awake
+        return;
+    focus_add(focus_keep_methods(), FOCUS_NODE, slice_text(s->name));
+    if (s->shard < 0) {
+        snprintf(text, size, "; %s has configuration %" PRIu64, s->name,
+                 s->number);
+        return;
+    }
+    focus_add_number(focus_now(), FOCUS_SHARD, s->shard);
+    snprintf(text, size, "; %s %s shard %d", s->name, s->state, s->shard);
+}
+
 // As eventually(). A failure shows the shards of all servers (lab4_cluster.c).
 static void await(struct cluster *c, const char *groups, bool all)
 {
-    char text[80] = "";
+    char text[160] = "";
+    struct straggler straggler = {.name = ""};
     struct cluster_wait wait =
         cluster_wait_begin(c, text, timeout_ticks, NULL, 0);
     struct owners o = newest(c);
     // ends: after timeout_ticks
-    for (int looks = 0; !are_settled(c, groups, all, &o); looks++) {
+    for (int looks = 0; !are_settled(c, groups, all, &o, &straggler); looks++) {
         if (looks > QUICK_LOOKS)
             never(c, false, 1);
         snprintf(text, sizeof text,
                  "groups %s have configuration %d and its shards", groups,
                  (int)o.number);
+        accuse(&straggler, strchr(text, '\0'), sizeof text - strlen(text));
         cluster_wait_more(&wait);
         o = newest(c);
     }

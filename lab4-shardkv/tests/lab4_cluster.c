@@ -64,11 +64,23 @@ static void print_master(struct cluster *c, const char *name, FILE *out)
     rpc_answer_release(&answer);
 }
 
-static void print_incoming(size_t shard, const Shard__ShardStatus *s, FILE *out)
+static bool comes_from(const Shard__ShardsStatusReply *r, size_t shard,
+                       uint64_t donor)
 {
-    fprintf(out, ", waits for %zu", shard);
-    if (s->donor != 0) // optional in the open form
-        fprintf(out, " of group %" PRIu64, s->donor);
+    return shard < r->n_shards && r->shards[shard]->donor == donor &&
+           r->shards[shard]->state == SHARD__SHARD_STATUS__STATE__INCOMING;
+}
+
+// Neighbors with the same donor share their words: "waits for 0 1 of group 2".
+static void print_incoming(const Shard__ShardsStatusReply *r, size_t shard,
+                           FILE *out)
+{
+    uint64_t donor = r->shards[shard]->donor; // optional in the open form
+    if (shard == 0 || !comes_from(r, shard - 1, donor))
+        fputs(", waits for", out);
+    fprintf(out, " %zu", shard);
+    if (donor != 0 && !comes_from(r, shard + 1, donor))
+        fprintf(out, " of group %" PRIu64, donor);
 }
 
 static void print_shards(const Shard__ShardsStatusReply *r, FILE *out)
@@ -84,7 +96,7 @@ static void print_shards(const Shard__ShardsStatusReply *r, FILE *out)
         fprintf(out, ", serves no shard");
     for (size_t i = 0; i < r->n_shards; i++)
         if (r->shards[i]->state == SHARD__SHARD_STATUS__STATE__INCOMING)
-            print_incoming(i, r->shards[i], out);
+            print_incoming(r, i, out);
     if (r->frozen > 0)
         fprintf(out, ", %u frozen shards", r->frozen);
     if (r->pending_deletes > 0)

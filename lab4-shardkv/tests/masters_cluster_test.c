@@ -277,6 +277,21 @@ static void every_master_is_up_to_date(struct cluster *c)
     expect_without_m1(c, 10, 10);
 }
 
+// The operations of these clients, up to NULL, must keep waiting. They have
+// gone to the masters in `minority`.
+static void expect_no_answers(struct cluster *c, const char *const *clients,
+                              const char *minority)
+{
+    struct cluster_wait wait = CLUSTER_WAIT(c, "", WHILE, "no answer");
+    do { // ends: when the time is over
+        for (const char *const *client = clients; *client != NULL; client++)
+            if (!ask_runs(c, *client))
+                cluster_fail(
+                    c, "%s has ended, although %s cannot reach a majority",
+                    client_operation(c, *client), minority);
+    } while (cluster_wait_not(&wait, false));
+}
+
 // m3 misses changes: first it is partitioned away, then it is paused. It must
 // not answer until it has caught up, whichever configuration a client asks for.
 static void a_lagging_master_gives_no_stale_answer(struct cluster *c)
@@ -291,8 +306,7 @@ static void a_lagging_master_gives_no_stale_answer(struct cluster *c)
     ask(c, "k1", "leave 1");
     ask_begin(c, "d2", "query 2");
     ask_begin(c, "d3", "query");
-    never(c, !ask_runs(c, "d2") || !ask_runs(c, "d3"), WHILE,
-          "m3 answers a Query, and cannot reach a majority");
+    expect_no_answers(c, (const char *[]){"d2", "d3", NULL}, "m3");
     cluster_heal(c);
     expect_config(c, ask_end(c, "d2"), 2, 2);
     expect_config(c, ask_end(c, "d3"), 3, 1);
@@ -337,8 +351,7 @@ static void a_minority_does_not_answer(struct cluster *c)
     ask_begin_as(c, "d1", 99, 1, "join 3=c1");
     ask_begin(c, "d2", "query");
     ask_begin(c, "d3", "query 1");
-    never(c, !ask_runs(c, "d1") || !ask_runs(c, "d2") || !ask_runs(c, "d3"),
-          WHILE, "m1 or m2 answers, and they are two of five");
+    expect_no_answers(c, (const char *[]){"d1", "d2", "d3", NULL}, "m1 and m2");
     cluster_heal(c);
     expect_config(c, ask_end(c, "d1"), 3, 3);
     uint64_t number = ask_end(c, "d2")->number;
