@@ -31,13 +31,14 @@ enum {
     HEAD_LINES = 2, // of a message's details, which then count from their end
     NEEDED_DETAILS = 14,
     NEEDED_HINTS = 2,
-    NEEDED_CALLS = 5,               // of a unit test
-    NEEDED_SHRUNK_CALLS = 12,       // of a shrunk sequence
-    AFTER_CALLS = SCREEN_CAUSE + 6, // a rank behind a story's best calls
-    VERDICT_BYTES = 400,            // on a terminal
-    PRINTED_BYTES = 200,            // of a line
-    FILE_BYTES = 16384,             // of the end of a file
-    LOCK_LINES = 4,                 // of what nodes say of their locks
+    NEEDED_CALLS = 5,                // of a unit test
+    NEEDED_SHRUNK_CALLS = 12,        // of a shrunk sequence
+    AFTER_CALLS = SCREEN_CAUSE + 6,  // a rank behind a story's best calls
+    AFTER_NEEDED = SCREEN_CAUSE - 1, // the last rank for which a screen grows
+    VERDICT_BYTES = 400,             // on a terminal
+    PRINTED_BYTES = 200,             // of a line
+    FILE_BYTES = 16384,              // of the end of a file
+    LOCK_LINES = 4,                  // of what nodes say of their locks
 };
 
 // The story's lists have the positive numbers.
@@ -328,7 +329,7 @@ static void add_threads(struct screen *s, const struct block *b)
     char *rest = all;
     for (int i = 0; i < LIST_LINES && rest != NULL; i++) {
         bool is_first = i == 1 && !block_has_file(b, ".", "lead");
-        add_text(s, is_first ? SCREEN_ROUTINE : SCREEN_WHOLE, NULL,
+        add_text(s, is_first ? AFTER_NEEDED : SCREEN_WHOLE, NULL,
                  xstrdup(strsep(&rest, "\n")));
     }
     free(all);
