@@ -169,7 +169,9 @@ static unsigned draw_rule(struct world *w, unsigned group, const char *method)
 static void draw_partition(struct world *w)
 {
     unsigned group = below(w, w->groups);
-    unsigned other = (group + 1 + below(w, w->groups - 1)) % w->groups;
+    unsigned other = group + 1 + below(w, w->groups - 1);
+    if (other >= w->groups)
+        other -= w->groups;
     if (below(w, 2) == 0)
         cluster_partition(w->c, groups[other], groups[group], CUT_REFUSE);
     else
