@@ -10,6 +10,7 @@
 #define GRADING_CHECK_MOCK_NETWORK_H
 
 #include <errno.h>
+#include <sched.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -24,6 +25,15 @@ struct mock_network {
     // functions really sleep, because the harness needs them.
     bool (*is_running)(void);
     void (*note_sleep)(int64_t timeout_ms); // may be NULL
+    // If not NULL, it implements rpc_gather. Otherwise the calls of a gather
+    // are answered one after the other.
+    size_t (*gather)(const char *const *to, size_t count,
+                     const ProtobufCMessage *request, int64_t deadline_ms,
+                     bool (*each)(void *arg, size_t i,
+                                  struct rpc_answer *answer),
+                     void *arg);
+    // While it returns true, a sleep only lets other threads run. May be NULL.
+    bool (*holds_clock)(void);
 };
 
 // The file that includes this one defines it.
@@ -46,6 +56,8 @@ size_t rpc_gather(struct node *n, const char *const *to, size_t count,
                   bool (*each)(void *arg, size_t i, struct rpc_answer *answer),
                   void *arg)
 {
+    if (mock_network.gather != NULL)
+        return mock_network.gather(to, count, request, deadline_ms, each, arg);
     for (size_t i = 0; i < count; i++) {
         struct rpc_answer next =
             mock_network.answer(to[i], request, deadline_ms);
@@ -103,6 +115,10 @@ void clock_sleep_ms(int64_t timeout_ms)
 {
     if (timeout_ms <= 0)
         return;
+    if (mock_network.holds_clock != NULL && mock_network.holds_clock()) {
+        sched_yield();
+        return;
+    }
     if (mock_network.note_sleep != NULL && mock_network.is_running())
         mock_network.note_sleep(timeout_ms);
     mock_now_ms += timeout_ms;

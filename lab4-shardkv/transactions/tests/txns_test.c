@@ -22,6 +22,7 @@
 // code of part T2. An entry that is blocked has the answer WAIT, until a later
 // entry frees its keys; expect checks the latest answer.
 //
+// entry_rules.c also checks the assignment's rules after each of these calls.
 // unit_rule names the section of assignment.md that the following checks
 // enforce, for the failure report; graded-tests.md lists the sections by id.
 // The codes in the headings below, such as X3, are rules in the headers.
@@ -694,7 +695,7 @@ static void a_participants_failed_condition_frees_all_locks(void *arg)
 // The clock of group 1 is ahead, so the transaction of group 2 is older.
 static void expect_the_clock_to_count_first(void)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_DEADLOCKS, "2112");
     unit_rule("1.4", "Timestamps are compared by their clocks first.");
     for (unsigned i = 1; i <= 3; i++)
         expect(begin(EVE, i, "2=e"), OK);
@@ -708,7 +709,7 @@ static void expect_the_clock_to_count_first(void)
 // Both only read key 3, which the younger one holds.
 static void expect_readers_not_to_wound(void)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_DEADLOCKS, "2112");
     unit_rule("2.4", "Only a conflicting subtransaction is wounded; readers do "
                      "not conflict.");
     unsigned ann = begin(ANN, 1, "1 3");
@@ -723,7 +724,7 @@ static void expect_readers_not_to_wound(void)
 // Ann holds key 1 and needs key 3. Bob holds key 3 and needs key 1.
 static void a_deadlock_is_broken(void *arg)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_DEADLOCKS, "2112");
     unsigned ann = begin(ANN, 1, "1=a 3=a"); // the older one
     unsigned bob = begin(BOB, 1, "0 3=b 1=b");
     expect(prepare(1, bob), WAIT);
@@ -741,7 +742,7 @@ static void a_deadlock_is_broken(void *arg)
 // cannot abort Bob by itself, so Ann waits until group 1 has done so.
 static void only_the_coordinator_aborts(void *arg)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_DEADLOCKS, "2112");
     unsigned ann = begin(ANN, 1, "1=a 3");
     unsigned bob = begin(BOB, 1, "2=b 3=b");
     expect(prepare(2, bob), YES);
@@ -777,7 +778,7 @@ static void only_the_coordinator_aborts(void *arg)
 // then older than all that have begun since, and takes their locks.
 static void an_aborted_transaction_keeps_its_timestamp(void *arg)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_DEADLOCKS, "2112");
     unsigned ann = begin(ANN, 1, "1=a 3");
     give_up(ann);
     for (unsigned i = 1; i <= 3; i++)
@@ -888,29 +889,11 @@ static void abandoned_transactions_are_detected(void *arg)
 // A group's *low-water mark* is its lowest attempt that is not over. Each of
 // its messages carries the mark, so that participants can forget lower ones.
 
-// Applies a delayed Prepare at group 2, with the low-water mark of the time
-// when it was sent. Returns the vote.
-static Txn__Status prepare_late(unsigned begun, uint64_t low_water_mark)
-{
-    Txn__PrepareRequest late = TXN__PREPARE_REQUEST__INIT;
-    late.number = answer_of(begun)->number;
-    late.txn = answer_of(begun)->txn;
-    late.low_water_mark = low_water_mark;
-    unit_call("txns_prepare(group 2, #%u, late, with low %d)", begun,
-              (int)low_water_mark);
-    Txn__Answer *vote = txns_prepare(shards_txns(groups[2]), &late);
-    note_changes();
-    Txn__Status status = vote->status;
-    unit_result("%s", shown_status((int)status));
-    txn__answer__free_unpacked(vote, NULL);
-    return status;
-}
-
 // Eve's Prepare is sent while Bob waits for a lock, and arrives after his vote.
 // Then her Finish overtakes his.
 static void an_unfinished_transaction_is_not_over(void *arg)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_LATE_MESSAGES, "2112");
     unsigned joe = begin(JOE, 1, "0 1=j");
     expect(prepare(1, joe), YES);
     unsigned bob = begin(BOB, 1, "1=b 3=b");
@@ -925,8 +908,7 @@ static void an_unfinished_transaction_is_not_over(void *arg)
     expect_le(low_water_mark, answer_of(bob)->number->count,
               "while %s waited for locks, txns_low_water_mark", call_of(bob));
     expect(commit(bob, prepare(2, bob)), OK);
-    expect_enum(shown_status, prepare_late(eve, low_water_mark),
-                TXN__STATUS__YES, "%s", unit_last_call());
+    expect(prepare_marked(2, eve, low_water_mark), YES);
     expect(commit(eve, prepare(2, eve)), OK);
     finish(2, eve, true);
     finish(2, bob, true);
@@ -940,7 +922,7 @@ static void an_unfinished_transaction_is_not_over(void *arg)
 
 static void a_late_prepare_locks_nothing(void *arg)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_LATE_MESSAGES, "2112");
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(commit(ann, prepare(2, ann)), OK);
     finish(2, ann, true);
@@ -969,7 +951,7 @@ static void a_late_finish_writes_nothing(void *arg)
 // remembers at most one of them individually (`n_over`).
 static void finished_transactions_are_forgotten(void *arg)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_LATE_MESSAGES, "2112");
     unit_rule("3.2", "A Prepare of a transaction that is over gets OVER.");
     unsigned ann = 0;
     for (unsigned i = 1; i <= 9; i++) {
@@ -989,8 +971,7 @@ static void finished_transactions_are_forgotten(void *arg)
     unit_rule("3.2", "A Prepare of a transaction that is over gets OVER.");
     expect(prepare(2, ann), OVER);
     uint64_t count = answer_of(ann)->number->count;
-    expect_enum(shown_status, prepare_late(ann, count), TXN__STATUS__OVER, "%s",
-                unit_last_call());
+    expect(prepare_marked(2, ann, count), OVER);
     unit_rule("3.2", "Without subtransactions or decisions of its own, "
                      "txns_low_water_mark is "
                      "the next number.");
@@ -1014,13 +995,13 @@ static void prepare_too_late(enum client client)
     unsigned begun = begin(client, 1, "1=a 3=a");
     give_up(begun);
     confirm(2, begun);
-    prepare_late(begun, 1);
+    prepare_marked(2, begun, 1);
 }
 
 // A late subtransaction that kept waiting would lock key 3 once it is free.
 static void expect_a_waiting_late_subtxn_to_be_removed(void)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_LATE_MESSAGES, "2112");
     unit_rule("3.2", "over_forget removes every subtransaction below the mark, "
                      "even one that waits.");
     unsigned ann = begin(ANN, 1, "0=a 3=a 2");
@@ -1035,7 +1016,7 @@ static void expect_a_waiting_late_subtxn_to_be_removed(void)
 
 static void expect_all_late_subtxns_to_be_removed(void)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_LATE_MESSAGES, "2112");
     prepare_too_late(ANN);
     prepare_too_late(BOB);
     prepare_too_late(EVE);
@@ -1051,7 +1032,7 @@ static void expect_all_late_subtxns_to_be_removed(void)
 // key until the next message from group 1 shows that her attempt is over.
 static void the_low_water_mark_removes_late_subtxns(void *arg)
 {
-    scenes_begin();
+    scenes_begin_at(STEP_LATE_MESSAGES, "2112");
     prepare_too_late(ANN);
     unsigned bob = begin(BOB, 1, "3=b");
     expect(bob, WAIT);
@@ -1065,8 +1046,7 @@ static void the_low_water_mark_removes_late_subtxns(void *arg)
     own.coordinator_gid = 1;
     own.low_water_mark = UINT64_MAX;
     unit_call("txns_finish(group 1, from itself, low UINT64_MAX)");
-    txns_finish(shards_txns(groups[1]), &own);
-    note_changes();
+    judged_txns_finish(shards_txns(groups[1]), &own);
     expect(commit(joe, voted), OK); // the mark is for participants
     scenes_end();
     expect_a_waiting_late_subtxn_to_be_removed();
