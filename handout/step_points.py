@@ -10,7 +10,7 @@ points and from steps.txt, so they stay right when a term changes the points:
 
 grading/staff/steps.py compares the figures with `make points`.
 """
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from grading.support import shares
@@ -46,6 +46,17 @@ def is_selected(row: Row, texts: Iterable[str]) -> bool:
     """A step's command runs the simulated twin of a test with processes."""
     titles = [f"{row['suite']}{twin}: {row['name']}" for twin in ("", " sim")]
     return any(text in title for text in texts for title in titles)
+
+
+def first_steps(rows: Mapping[str, Row], steps_file: str) -> dict[str, int]:
+    """Maps the key of each test's row to the first step whose command runs the test."""
+    selected, by_part = outline.selections(steps_file), steps_of_parts(steps_file)
+    first = {}
+    for key, row in rows.items():
+        if steps := by_part.get(row["part"]):
+            running = (step for step in steps if is_selected(row, selected[step]))
+            first[key] = next(running, steps[-1])
+    return first
 
 
 def passing_after(step: int, part: str, rows: list[Row], steps_file: str) -> list[Row]:

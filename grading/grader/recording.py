@@ -20,7 +20,7 @@ from grading.results.results import (
     keys_of,
 )
 from grading.support import record
-from handout import outline
+from handout import outline, step_points
 from handout.labs import OPEN
 
 
@@ -58,6 +58,20 @@ def section_titles(name: str, root: str) -> dict[str, str]:
 def section_steps(name: str, root: str) -> dict[str, int]:
     sections = sections_of(name, root)
     return {key: rule.step for key, rule in sections.items() if rule.step}
+
+
+@functools.cache
+def steps_file_of(name: str, root: str) -> str:
+    """Reads the tests of a guided assignment's steps; "" if it has no steps."""
+    number, _, form = name.partition("-")
+    paths = Path(root).glob(f"lab{number}-*/{form}/{outline.STEPS_FILE}")
+    return "" if form == OPEN else "".join(path.read_text("utf-8") for path in paths)
+
+
+def steps_of_tests(lab: Lab, graded: judge.Graded) -> dict[str, int]:
+    steps_file = steps_file_of(lab.name, lab.root)
+    rows = {test.title: vars(test) for test in graded.tests if not test.hidden}
+    return step_points.first_steps(rows, steps_file)
 
 
 def is_given(path: str, given: set[str]) -> bool:
@@ -112,6 +126,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         title=lab_title(lab.name, lab.root),
         sections=section_titles(lab.name, lab.root),
         steps=section_steps(lab.name, lab.root),
+        test_steps=steps_of_tests(lab, graded),
         stub_steps=lab.stub_steps,
         release=lab.release,
         version=lab.course_version,

@@ -203,6 +203,9 @@ class Result(Intake):
     sections: dict[str, str] = dataclasses.field(default_factory=dict)
     # The step of each section, if the assignment cites its rules by step and name.
     steps: dict[str, int] = dataclasses.field(default_factory=dict)
+    # By title, the first step whose command runs a test. Its rule may be in an earlier
+    # step. Hidden tests and the open form have none.
+    test_steps: dict[str, int] = dataclasses.field(default_factory=dict)
     # The step in which students write each function, by a text such as "2b clerk_run".
     stub_steps: dict[str, int] = dataclasses.field(default_factory=dict)
     # A test that has lost its points in its own published seeds has an ordinary failed

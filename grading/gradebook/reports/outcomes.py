@@ -95,20 +95,20 @@ def has_output(result: Result, test: Test) -> bool:
 
 
 def failures_to_explain(result: Result) -> list[Test]:
-    """Returns the tests whose output is shown, in the order of `make test`.
+    """Returns the tests whose output is shown, in the order of the work.
 
-    That order is by part, and then by the rank that the harness gave each failure
-    (harness/check/rank.h). Runs without a rank come last in their part: they were cut
-    off, or are from an earlier release.
+    That order is by part and step, and then by the rank that the harness gave each
+    failure (harness/check/rank.h). Runs without a rank come last: they were cut off, or
+    are from an earlier release.
     """
     tests = [test for test in in_order(result) if has_output(result, test)]
     parts = [test.part for test in tests]
 
-    def sort_key(test: Test) -> tuple[int, bool, str]:
+    def sort_key(test: Test) -> tuple[int, bool, int, bool, str]:
         run = result.run_of(test)
         assert run is not None
-        rank = run.get("rank", "")
-        return parts.index(test.part), not rank, rank
+        step, rank = result.test_steps.get(test.title, 0), run.get("rank", "")
+        return parts.index(test.part), not step, step, not rank, rank
 
     return sorted(tests, key=sort_key)
 

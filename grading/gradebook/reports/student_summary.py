@@ -11,6 +11,7 @@ from typing import NamedTuple
 from grading.gradebook.reports import doubts, missing_code, outcomes
 from grading.gradebook.reports.check_findings import Finding, Observed
 from grading.gradebook.reports.markup import badge, capitalize, escaped, progress_bar
+from grading.gradebook.reports.missing_code import Stub
 from grading.gradebook.reports.outcomes import State, points_of_maximum, signature_of
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.overrides import AppliedOverrides
@@ -75,9 +76,12 @@ def list_phrase(noun: str, names: list[str], parts: list[str]) -> str:
 
 
 def sections_phrase(result: Result, tests: list[Test]) -> str:
-    """Names the steps or sections that have the tests' rules."""
+    """Names the tests' steps, or else the steps or sections that have their rules."""
     noun, names = "section", [test.section for test in tests]
-    if result.steps:
+    if result.test_steps:
+        steps = sorted(result.test_steps.get(test.title, 0) for test in tests)
+        noun, names = "step", [str(step or "") for step in steps]
+    elif result.steps:
         noun, names = "step", [str(result.steps.get(name, "")) for name in names]
     return list_phrase(noun, names, [test.part for test in tests])
 
@@ -186,10 +190,22 @@ def with_command(text: str, command: str) -> str:
     return f'{text} <code class="command">{escaped(command)}</code>'
 
 
+def rule_phrase(result: Result, section: str) -> str:
+    """Names a rule first, so that its step is not taken for the one to work on."""
+    step = result.steps.get(section)
+    place = f"step {step}" if step else f"section {section}"
+    return f"the rule “{result.sections[section]}” ({place})"
+
+
 def advice_on_failure(result: Result, test: Test) -> str:
     """Renders the advice to start with this failed test."""
     text = f"Start with the test {outcomes.link_to_output(result, test)}."
-    if test.section:
+    step = result.test_steps.get(test.title, 0)
+    if step:
+        text = f"Work on step {step}, the first one with a failed test. {text}"
+    if step and test.section in result.sections:
+        text += f" Reread {escaped(rule_phrase(result, test.section))}."
+    elif test.section:
         text += f" Reread {escaped(result.citation(test.section))}."
     if test.hidden:
         return text + " Your handout lacks this test, so try cases of your own."
@@ -211,9 +227,10 @@ def advice_on_finding(observed: Observed, finding: Finding) -> str:
     return with_command(f"{text} This command shows it:", finding.first.again)
 
 
-def advice_on_missing_code(result: Result, tests: list[Test]) -> str:
-    """Renders the advice to write the first function that has stopped these tests."""
-    stub = missing_code.stubs_of(result, tests)[0]
+def advice_on_missing_code(result: Result, stub: Stub, is_first: bool) -> str:
+    """Renders the advice to write a stub. `is_first` if no failed test comes before."""
+    if not is_first:
+        return f"After that, write the missing code of {escaped(stub.place)}."
     text = f"Write the missing code, starting with {escaped(stub.place)}."
     if stub.function:
         text += (
@@ -225,40 +242,46 @@ def advice_on_missing_code(result: Result, tests: list[Test]) -> str:
     return with_command(f"{text} This command tests the step:", command)
 
 
+def advice_on_tests(result: Result) -> Iterator[str]:
+    """Yields the advice on failed tests and on missing code, in the order of the work.
+    Not all missing code has a stub, so a test of a later step may simply fail."""
+    states = {test.title: outcomes.state_of(result, test) for test in result.tests}
+    explained = outcomes.failures_to_explain(result)
+    failed = [test for test in explained if states[test.title] is State.FAILED]
+    unwritten = [test for test in result.tests if states[test.title] is State.UNWRITTEN]
+    stub = next(iter(missing_code.stubs_of(result, unwritten)), None)
+    # Prefer a test that is not hidden, since the student can run it.
+    test = min(failed, key=lambda test: test.hidden, default=None)
+    if stub and test and 0 < stub.step <= result.test_steps.get(test.title, 0):
+        yield advice_on_missing_code(result, stub, is_first=True)
+        yield "Leave the failed tests for later: they may need that code too."
+        return
+    if test:
+        yield advice_on_failure(result, test)
+    elif State.FAILED in states.values():
+        yield 'See under <a href="#tests">All tests</a> why tests failed.'
+    if stub:
+        yield advice_on_missing_code(result, stub, is_first=test is None)
+
+
 def advice_on_code(observed: Observed) -> Iterator[str]:
     """Yields the steps that the student should take to fix the submission, as HTML."""
     result = observed.result
     if result.rejected is not None:
         yield "Read below why your upload was not graded, and contact the staff."
         return
-    states = {test.title: outcomes.state_of(result, test) for test in result.tests}
+    states = {outcomes.state_of(result, test) for test in result.tests}
     if not result.built:
         yield (
             "Fix the first error below. Before you hand in again, check that "
             "<code>make test</code> builds your code."
         )
-    elif State.NOT_RUN in states.values():
+    elif State.NOT_RUN in states:
         yield 'See under <a href="#tests">All tests</a> why some could not be run.'
-    failed = [
-        test
-        for test in outcomes.failures_to_explain(result)
-        if states[test.title] is State.FAILED
-    ]
-    if failed:
-        # Prefer a test that is not hidden, since the student can run it.
-        yield advice_on_failure(result, min(failed, key=lambda test: test.hidden))
-    elif State.FAILED in states.values():
-        yield 'See under <a href="#tests">All tests</a> why tests failed.'
+    yield from advice_on_tests(result)
     for finding in observed.findings:
         if finding.is_defect or not finding.is_free:
             yield advice_on_finding(observed, finding)
-    unwritten = [
-        test
-        for test in outcomes.in_order(result)
-        if states[test.title] is State.UNWRITTEN
-    ]
-    if unwritten:
-        yield advice_on_missing_code(result, unwritten)
     is_unmentioned = (
         finding.is_free and not finding.is_defect for finding in observed.findings
     )

@@ -11,8 +11,10 @@ from grading.gradebook.exports import feedback, github, gradescope, junit
 from grading.gradebook.reports import check_findings, class_page, student_page
 from grading.gradebook.scoring import points
 from grading.gradebook.tests import export_validators
+from grading.grader import recording
 from grading.grader.intake.lab_releases import Lab
-from grading.grader.tests.builders import a_book, a_result, override
+from grading.grader.judging import runs
+from grading.grader.tests.builders import a_book, a_graded, a_result, override
 from grading.results import hidden_tests, results
 from grading.results.results import CheckFailure, Outcome, Test, WrongAnswer
 
@@ -381,3 +383,37 @@ def test_the_advice_names_no_step_that_it_does_not_know(place):
     page = report_of(place, stopped_after_step_4())
     assert "starting with part 2b." in section(page, "advice")
     assert "step" not in section(page, "why") + section(page, "advice")
+
+
+def test_missing_code_comes_before_a_failed_test_of_a_later_step(place):
+    """The failed test's rule is in step 4, which is done."""
+    result = passing(
+        stub_steps={"2b try": 5}, test_steps={LARGE.title: 6, PAYER.title: 5}
+    )
+    fail(result, LARGE)
+    fail(result, PAYER, verdict="unsolved", message="not implemented: 2b try")
+    page = report_of(place, result)
+    advice = section(page, "advice")
+    assert advice.startswith("What to do Write the missing code, starting with step 5.")
+    assert "step 4" not in advice and "1 test failed, in step 6" in section(page, "why")
+
+    result.stub_steps["2b try"] = 7
+    advice = section(report_of(place, result), "advice")
+    assert advice.startswith("What to do Work on step 6") and "After that" in advice
+
+
+def test_a_step_without_stubs_is_named_by_its_failed_tests(place):
+    result = passing(test_steps={LARGE.title: 7, PAYER.title: 8})
+    fail(fail(result, LARGE, rank="2"), PAYER, rank="1")
+    advice = section(report_of(place, result), "advice")
+    assert "Work on step 7" in advice and LARGE.name in advice
+    assert "the rule “Backups” (step 4)" in advice
+
+
+def test_a_result_has_the_step_whose_command_runs_each_test():
+    graded = a_graded("ann", lab=Lab("2"))
+    names = "a new backup gets the data", "a test that no step names"
+    about = dict(suite="lab2", part="2b", points=1, kind="", claim="", section="")
+    graded.tests = [runs.Test(about | {"name": name}) for name in names]
+    steps = recording.of_graded(Lab("2"), graded).test_steps
+    assert steps == {f"lab2: {names[0]}": 6, f"lab2: {names[1]}": 7}
