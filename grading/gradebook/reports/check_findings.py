@@ -126,10 +126,11 @@ class Finding:
         return "\n\n".join(filter(None, [f"this {self.price}", command, self.details]))
 
     def other_runs(self) -> list[CheckFailure]:
-        """Returns the later runs that add something: for a defect, other places."""
+        """Returns the later runs that have other places. Without places, each other
+        test or message counts."""
         distinct: dict[object, CheckFailure] = {}
         for run, places in zip(self.runs, self.places):
-            key = frozenset(places) if self.is_defect else (run.test, run.message)
+            key = frozenset(places) or (run.test, run.message)
             distinct.setdefault(key, run)
         return list(distinct.values())[1:]
 
