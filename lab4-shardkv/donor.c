@@ -136,9 +136,9 @@ static void warn_of_no_shard(struct donor *d)
     const char *server = server_of(d);
     log_warn("mover",
              "shard %u should come from group %" PRIu64
-             ", but %s does not have it; either it was deleted before this "
-             "server installed it, or %s does not run with --gid %" PRIu64
-             " and with all servers of that group among its --peers",
+             ", but %s has not frozen it, or has deleted it; if you started "
+             "%s by hand, check that it has --gid %" PRIu64
+             " and all servers of that group among its --peers",
              d->task.id.shard, d->group->gid, server, server, d->group->gid);
 }
 

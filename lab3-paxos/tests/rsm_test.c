@@ -121,24 +121,29 @@ static int submit(struct replica *r, const char *operation, int64_t timeout_ms,
     return err;
 }
 
+static void print_state(FILE *out, struct replica *r)
+{
+    struct rsm_status s = rsm_status(r->rsm);
+    fprintf(out,
+            "\n%s: next slot %" PRId64 ", %" PRIu64
+            " operations applied, %zu wait; highest() is %" PRId64,
+            node_name(r->node), s.next, s.applied, s.waiting,
+            r->log.highest(r->log.self));
+    int64_t lowest = r->log.lowest(r->log.self);
+    if (lowest > 0)
+        fprintf(out, "; after done, its log has forgotten slot %" PRId64,
+                lowest - 1);
+}
+
 // What each replica says of itself, for a failure.
 static const char *states(void)
 {
-    static char text[REPLICAS * 256];
-    size_t used = 0;
-    for (size_t i = 0; i < REPLICAS; i++) {
-        if (replicas[i].node == NULL)
-            continue;
-        const struct engine *log = &replicas[i].log;
-        struct rsm_status s = rsm_status(replicas[i].rsm);
-        used += (size_t)snprintf(
-            text + used, sizeof text - used,
-            "\ns%zu: next slot %" PRId64 ", %" PRIu64
-            " operations applied, %zu wait; its log has forgotten the slots "
-            "below %" PRId64 " (done), and its highest is %" PRId64,
-            i + 1, s.next, s.applied, s.waiting, log->lowest(log->self),
-            log->highest(log->self));
-    }
+    static char text[REPLICAS * 200];
+    FILE *out = fmemopen(text, sizeof text, "w");
+    for (size_t i = 0; i < REPLICAS; i++)
+        if (replicas[i].node != NULL)
+            print_state(out, &replicas[i]);
+    fclose(out);
     return text;
 }
 
@@ -156,10 +161,13 @@ static uint64_t run(struct replica *r, const char *operation)
 
 static void expect_number(struct replica *r, uint64_t number)
 {
-    expect_eq(run(r, "add"), number,
-              "the reply of rsm_submit at %s, which counts the operations "
-              "applied before it,",
-              node_name(r->node));
+    uint64_t before = run(r, "add");
+    ck_assert_msg(
+        before == number,
+        "rsm_submit at %s replies that this replica had applied %" PRIu64
+        " operations before; expected %" PRIu64
+        ", since so many have returned at all replicas%s",
+        node_name(r->node), before, number, states());
 }
 
 static void copy_counter(void *counter, void *out)

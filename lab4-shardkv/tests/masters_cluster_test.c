@@ -374,8 +374,9 @@ static void a_master_that_gives_up_sends_no_answer(struct cluster *c)
                "the Join of k3 reaches m1");
     cluster_pause(c, "k3");
     cluster_wait_ticks(c, WHILE);
-    eventually(c, master_status(c, "m1").waiting == 0, WHILE,
-               "m1 gives up a Join at its deadline");
+    eventually(
+        c, master_status(c, "m1").waiting == 0, WHILE,
+        "no operation waits for the log at m1, after the deadline of a Join");
     cluster_resume(c, "k3");
     cluster_heal(c);
     expect_config(c, ask_end(c, "k3"), 2, 2);

@@ -322,14 +322,18 @@ static void add_states(struct screen *s, const struct block *b, char *states)
     }
 }
 
-// Below its heading, the file begins with the thread that others wait for.
+// Below its heading, the file begins with the thread that others wait for. It
+// is a lead only if a client waits: an idle thread waits in correct code.
 static void add_threads(struct screen *s, const struct block *b)
 {
+    struct focus focus;
+    focus_load(&focus, b->folder);
+    bool is_lead = focus_find(&focus, FOCUS_OPERATION, NULL) != NULL &&
+                   !block_has_file(b, ".", "lead");
     char *all = read_kept(b, "log/waits");
     char *rest = all;
     for (int i = 0; i < LIST_LINES && rest != NULL; i++) {
-        bool is_first = i == 1 && !block_has_file(b, ".", "lead");
-        add_text(s, is_first ? AFTER_NEEDED : SCREEN_WHOLE, NULL,
+        add_text(s, is_lead && i == 1 ? AFTER_NEEDED : SCREEN_WHOLE, NULL,
                  xstrdup(strsep(&rest, "\n")));
     }
     free(all);

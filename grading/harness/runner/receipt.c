@@ -42,16 +42,22 @@ static void print_command(const struct run *run, const struct test *test)
         show_again(test, NULL);
 }
 
-// Prints the start of the failure's message, but only for the findings whose
+// Returns how many lines of a failure's message are worth printing. Some
 // messages point to lines of the student's code, or say what the machine lacks.
+// Of a failed check, only the message says what was observed.
+static int message_lines_of(enum finding finding)
+{
+    if (finding == FINDING_NOT_SIMULATED || finding == FINDING_DATA_RACE ||
+        finding == FINDING_DEADLOCK || finding == FINDING_EXHAUSTED)
+        return MESSAGE_LINES_MAX;
+    return finding == FINDING_FAILED_CHECK ? 1 : 0;
+}
+
 static void print_message(const struct test *test)
 {
-    const char *line = test->message;
-    if (test->priced != FINDING_NOT_SIMULATED &&
-        test->priced != FINDING_DATA_RACE && test->priced != FINDING_DEADLOCK &&
-        test->priced != FINDING_EXHAUSTED)
-        return;
-    for (int i = 0; i < MESSAGE_LINES_MAX && *line != '\0'; i++) {
+    const char *line = test->message != NULL ? test->message : "";
+    int lines = message_lines_of(test->priced);
+    for (int i = 0; i < lines && *line != '\0'; i++) {
         int size = (int)strcspn(line, "\n");
         printf("    %.*s\n", size, line);
         line += size + (line[size] == '\n');
@@ -88,8 +94,7 @@ static void print_deduction(const struct run *run, const struct test *test)
     else
         printf("    it passes, but loses points for a failure in %s: %s\n",
                step_name(test_step(cause)), finding_text(cause->priced));
-    if (cause != test)
-        print_message(cause);
+    print_message(cause);
     print_command(run, cause);
 }
 

@@ -108,7 +108,8 @@ static int screen_rank_of(const struct timeline *run,
         return SCREEN_NEEDED + 1;
     if (series->rank == 0 || series->rank > CALLS_MAX)
         return SCREEN_NEVER;
-    if (series->cost > RELEVANCE_EVENTFUL) // worse than an ordinary call
+    bool is_ordinary = series->cost <= RELEVANCE_EVENTFUL; // or better
+    if (!is_ordinary || accused_is_other_slot(run, series->first))
         return SCREEN_ROUTINE + series->rank;
     int tier = is_needed(run, series) ? SCREEN_NEEDED : SCREEN_CAUSE;
     return tier + series->rank;

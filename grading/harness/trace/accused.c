@@ -12,6 +12,7 @@
 enum {
     EXAMPLES_MAX = 6,   // calls that are marked for one slot or shard
     NODE_CALLS_MAX = 3, // calls that are marked for one node
+    STOPPED_MAX = 2,    // stopped clients whose last calls are marked
     COUNTED_MAX = 8,    // methods in the count of a slot's calls
 };
 
@@ -86,6 +87,12 @@ static bool is_missing(const struct timeline *run, const struct call *write)
            memcmp(missing->text, value.data, value.size) == 0;
 }
 
+// The record of a large write ends before its sequence number.
+static bool may_write(const struct timeline *run, const struct call *call)
+{
+    return relevance_is_write(run, call) || !timeline_is_whole(run, call->send);
+}
+
 // Only a wrong answer accuses its key. If a history was not linearizable, the
 // focus has labels, and names the writes as operations.
 static void mark_key(const struct survey *s)
@@ -99,8 +106,7 @@ static void mark_key(const struct survey *s)
     for (const struct call *call = run->calls; call < run->failed; call++) {
         if (call->send == NO_ITEM || call->op == run->failed->op ||
             !call_is_by_client(run, call) || !has_succeeded(s, call) ||
-            !evidence_has(&s->keys, run, call->send) ||
-            !relevance_is_write(run, call))
+            !evidence_has(&s->keys, run, call->send) || !may_write(run, call))
             continue;
         last = call;
         if (is_missing(run, call))
@@ -186,6 +192,14 @@ static void mark_slot(const struct survey *s)
         mark(mark_examples(s, slot, NEED_EXPLAINS), NEED_ACCUSED);
 }
 
+bool accused_is_other_slot(const struct timeline *run, const struct call *call)
+{
+    const struct subject *slot = focus_find(&run->focus, FOCUS_SLOT, NULL);
+    uint64_t number = 0;
+    return slot != NULL && evidence_slot(run, call->send, &number) &&
+           number != strtoull(slot->text, NULL, 10);
+}
+
 static void mark_shard(const struct survey *s)
 {
     const struct subject *shard = focus_find(&s->run->focus, FOCUS_SHARD, NULL);
@@ -228,7 +242,8 @@ static void mark_method(const struct survey *s)
 }
 
 // Returns whether the call may explain the state of its caller. A server's
-// polls do not, nor do calls about another slot than the accused one.
+// polls do so only after a timeout. Calls about another slot than the accused
+// one never do.
 static bool explains_caller(const struct survey *s, const struct call *call)
 {
     const struct timeline *run = s->run;
@@ -237,7 +252,8 @@ static bool explains_caller(const struct survey *s, const struct call *call)
         return false;
     if (call_is_by_client(run, call))
         return true;
-    return is_between_servers(s, call) && !relevance_is_poll(s, call) &&
+    return is_between_servers(s, call) &&
+           (run->has_waited || !relevance_is_poll(s, call)) &&
            (slot == NULL || is_about(run, call, slot));
 }
 
@@ -263,6 +279,29 @@ static void mark_node(const struct survey *s, const char *name)
     }
 }
 
+// A client that stays dead or paused, such as a worker, may hold what the test
+// has waited for. Its last answered call shows what that is.
+static void mark_stopped_clients(const struct survey *s)
+{
+    const struct timeline *run = s->run;
+    int marked = 0;
+    for (size_t k = run->outage_count; k-- > 0 && marked < STOPPED_MAX;) {
+        const struct outage *outage = &run->outages[k];
+        if (outage->kind == BAND_CUT || outage->end < run->item_count ||
+            !run->is_client[outage->node])
+            continue;
+        for (size_t i = run->call_count; i-- > 0;) {
+            const struct call *call = &run->calls[i];
+            if (call->source != outage->node || !precedes_failure(run, call) ||
+                !call_is_answered(run, call))
+                continue;
+            mark(call, NEED_EXPLAINS);
+            marked++;
+            break;
+        }
+    }
+}
+
 void accused_mark(const struct survey *s)
 {
     mark_operations(s);
@@ -270,6 +309,8 @@ void accused_mark(const struct survey *s)
     mark_slot(s);
     mark_shard(s);
     mark_method(s);
+    if (s->run->has_waited)
+        mark_stopped_clients(s);
     const struct focus *focus = &s->run->focus;
     for (size_t i = 0; i < focus->count && s->run->crash == NULL; i++)
         if (focus->all[i].kind == FOCUS_NODE ||

@@ -22,6 +22,9 @@
 // Sets the field `need` of the run's series. They must have their ranks.
 void accused_mark(const struct survey *s);
 
+// Returns whether the failure accuses one slot, and the call is about another.
+bool accused_is_other_slot(const struct timeline *run, const struct call *call);
+
 // Counts the calls about the accused slot, since a call that is missing has no
 // line of its own: "all calls about instance 4: 2 Prepare, 2 Accept". Returns
 // NULL if no slot is accused. The caller frees the text.

@@ -119,6 +119,15 @@ START_TEST(full_points_below_a_failure_are_explained)
 }
 END_TEST
 
+START_TEST(a_deduction_says_what_was_observed)
+{
+    fake_lab_expect("FAILS='core: one' \"$RUN\" --points ./checked " PROGRAMS,
+                    1);
+    assert_said(read_file("output"), "as the test expects\n"
+                                     "    the mistake in core: one\n");
+}
+END_TEST
+
 // The failure of a test with processes triggers a check of its simulated form.
 START_TEST(a_finding_is_shown_in_place_of_the_failure)
 {
@@ -300,6 +309,8 @@ int main(int argc, char **argv)
          a_long_name_keeps_its_part_and_label, 0},
         {"runner", "full points below a failure are explained",
          full_points_below_a_failure_are_explained, 0},
+        {"runner", "a deduction says what was observed",
+         a_deduction_says_what_was_observed, 0},
         {"runner", "a leak is shown, but fails nothing", a_leak_is_a_warning,
          0},
         {"runner", "a leak is shown in place of its own test's failure",

@@ -144,6 +144,17 @@ START_TEST(a_method_is_shown)
 }
 END_TEST
 
+START_TEST(a_dead_clients_last_call_is_shown)
+{
+    struct fixture *f = fixture_with_focus("waited 0 0 \n");
+    add_named_call(f, "KeyValue.Get", CLIENT, SERVER, get, "");
+    add_action(f, "kill c1", FACT_DEAD, CLIENT, 0);
+    add_noise(f);
+    expect_parts(fixture_text(f, account_print),
+                 "1001 0    1 ms c1 to s1: Get(\"k\")");
+}
+END_TEST
+
 START_TEST(nodes_that_called_a_stub_are_named)
 {
     struct fixture *f = fixture_new();
@@ -169,6 +180,8 @@ int main(int argc, char **argv)
          a_shard_is_shown, 0},
         {"grading", "a call of the accused method is shown", a_method_is_shown,
          0},
+        {"grading", "after a timeout, a dead client's last call is shown",
+         a_dead_clients_last_call_is_shown, 0},
         {"grading", "nodes that have called a stub are named",
          nodes_that_called_a_stub_are_named, 0},
     };
