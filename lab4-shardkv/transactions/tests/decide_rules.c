@@ -58,10 +58,11 @@ static struct {
     struct neighbors *neighbors;
     const Txn__Answer *begun;
     int64_t votes_ms;
-    size_t votes;          // of participants, so far
-    int64_t last_vote_ms;  // when the latest one arrived
-    bool can_decide;       // the votes allow a decision,
-    int64_t can_decide_ms; // since then
+    size_t votes;           // of participants, so far
+    int64_t last_vote_ms;   // when the latest one arrived
+    bool can_decide;        // the votes allow a decision,
+    int64_t can_decide_ms;  // since then
+    unsigned refusals_sent; // whether or not the coordinator waited for them
     unsigned decides;
     Txn__Answer *log_reply; // to the last Decide; owned
 } run;
@@ -166,6 +167,8 @@ static void judge_prepare(struct mock_group *g, size_t server,
     if (has_clock())
         judge_timing(g);
     judge_timeout(g, deadline_ms);
+    if (is_answered && g->vote != TXN__STATUS__YES && g->wait_ticks == 0)
+        run.refusals_sent++;
     if (g->call == CALL_FAILED && clock_now_ms() < run.votes_ms)
         rule_expect(&ANOTHER_SERVER, server != g->server,
                     "next, %s is called again, although it has not replied",
@@ -261,6 +264,10 @@ static void judge_timeout_abort(const Txn__Answer *decided)
                 "the coordinator aborts, although the deadline is at tick %d, "
                 "and group %d may still vote",
                 run.plan->ticks, gid);
+    rule_expect(&PROMPT, run.refusals_sent <= MOCK_SERVERS,
+                "a group has refused %u times, but rpc_gather was ended each "
+                "time before that reply arrived",
+                run.refusals_sent);
     for (size_t i = 0; i < run.plan->n_groups && fits_one_gather(); i++) {
         const struct mock_group *g = &mock_groups[i];
         if (!is_participant(g) || g->has_voted || run.plan->ticks <= 1)

@@ -180,6 +180,8 @@ static void declare_victim(const struct watched *arrival, struct watched *w)
 static struct watched *admit(const struct subtxn_facts *new)
 {
     struct watched *arrival = change_admit(&change, new);
+    if (required_step >= STEP_DEADLOCKS && change.suspect == ENDING_NONE)
+        change.suspect = ENDING_VICTIM;
     for (size_t i = 0; i < change.count; i++)
         declare_victim(arrival, &change.subtxns[i]);
     return arrival;
@@ -371,6 +373,8 @@ Txn__Answer *judged_locks_queue(struct txns *t, const Txn__Queue *queue)
 // Declares that the sender's attempts below its highest mark end.
 static void declare_mark(const struct txns *t, uint64_t sender, uint64_t mark)
 {
+    if (mark > 0)
+        change.suspect = ENDING_MARK;
     for (size_t i = 0; i < change.count && sender != gid_of(t); i++) {
         struct watched *w = &change.subtxns[i];
         if (w->was.number.gid != sender || w->was.number.count >= mark ||
@@ -442,6 +446,7 @@ static void declare_endings(const struct txns *t,
         w->commits = ending->commit;
     }
     change.has_stages = finish->n_endings > 1;
+    change.suspect = ENDING_FINISH;
     declare_mark(t, finish->coordinator_gid, finish->low_water_mark);
 }
 
@@ -556,6 +561,7 @@ static const char *objection_to(const struct txns *t, const Shard__Config *next)
 static void declare_move(const struct txns *t, const Shard__Config *next)
 {
     change.has_next = true;
+    change.suspect = ENDING_MOVE;
     change.leaving_keys = ~facts_keys_in(t, next);
     for (size_t i = 0; i < change.count; i++) {
         struct watched *w = &change.subtxns[i];

@@ -35,8 +35,9 @@ struct transaction {
     unsigned keys;
     unsigned client;
     uint64_t sequence;
-    unsigned begun; // its latest Begin entry that got YES, or 0
-    unsigned final; // its first entry with a final answer, or 0
+    unsigned begun;   // its latest Begin entry whose answer has its timestamp
+    bool is_set_back; // that attempt was aborted or withdrawn
+    unsigned final;   // its first entry with a final answer, or 0
 };
 
 enum outcome { OUTCOME_OPEN, OUTCOME_COMMIT, OUTCOME_ABORT };
@@ -108,6 +109,7 @@ static void note_attempt(struct transaction *transaction, unsigned begun)
 {
     const Txn__Number *number = answer_of(begun)->number;
     transaction->begun = begun;
+    transaction->is_set_back = false;
     for (unsigned i = 0; i < world.n_attempts; i++)
         if (number_of(&world.attempts[i])->gid == number->gid &&
             number_of(&world.attempts[i])->count == number->count)
@@ -129,7 +131,10 @@ static void note_decisions(void)
             facts_decision(txns_at(number_of(a)->gid), number_of(a)->count);
         if (decision != NULL)
             a->outcome = decision->commit ? OUTCOME_COMMIT : OUTCOME_ABORT;
-        totals.aborts += a->outcome == OUTCOME_ABORT;
+        if (a->outcome == OUTCOME_ABORT) {
+            a->transaction->is_set_back = true;
+            totals.aborts++;
+        }
     }
 }
 
@@ -145,6 +150,10 @@ static bool note_answer(unsigned entry, struct serial_answer *out)
         .entry = entry, .ops = transaction->ops, .first = transaction->final};
     if (answer->status == TXN__STATUS__YES)
         note_attempt(transaction, entry);
+    if (answer->status == TXN__STATUS__WAIT && answer->timestamp != NULL) {
+        transaction->begun = entry;
+        transaction->is_set_back = true;
+    }
     if (ops_is_final(answer) && transaction->final == 0)
         transaction->final = entry;
     totals.commits += answer->status == TXN__STATUS__OK;
@@ -319,20 +328,20 @@ static bool repeat_begin(void)
     return true;
 }
 
-// The retry of an aborted attempt is older than what has begun since.
-static bool retry_aborted(void)
+// The retry of an aborted or withdrawn attempt is older than what has begun
+// since.
+static bool retry_with_timestamp(void)
 {
-    struct transaction *aborted[ATTEMPTS_MAX];
+    struct transaction *set_back[TRANSACTIONS_MAX];
     unsigned count = 0;
-    for (unsigned i = 0; i < world.n_attempts; i++) {
-        const struct attempt *a = &world.attempts[i];
-        if (a->outcome == OUTCOME_ABORT && a->transaction->final == 0 &&
-            a->transaction->begun == a->begun)
-            aborted[count++] = a->transaction;
-    }
+    for (unsigned i = 0; i < world.n_transactions; i++)
+        if (world.transactions[i].is_set_back &&
+            world.transactions[i].final == 0)
+            set_back[count++] = &world.transactions[i];
     if (count == 0)
         return false;
-    struct transaction *transaction = aborted[sequence_pick(count)];
+    struct transaction *transaction = set_back[sequence_pick(count)];
+    transaction->is_set_back = false;
     send_begin(transaction, transaction->begun);
     return true;
 }
@@ -357,15 +366,25 @@ static bool get_or_put(void)
 // A thread stops waiting for the locks of its transaction.
 static bool stop_waiting(void)
 {
-    uint64_t gid = 1 + sequence_pick(GROUPS);
-    const Txn__State *state = txns_state(txns_at(gid));
-    if (state->n_subtxns == 0)
+    struct {
+        uint64_t gid;
+        uint64_t ticket;
+    } waiters[RECENT * GROUPS];
+    unsigned count = 0;
+    for (uint64_t gid = 1; gid <= GROUPS; gid++) {
+        const Txn__State *state = txns_state(txns_at(gid));
+        for (size_t i = 0; i < state->n_subtxns && count < RECENT * gid; i++) {
+            const Txn__Subtransaction *subtxn = state->subtxns[i];
+            if (subtxn->held || subtxn->single != NULL)
+                continue;
+            waiters[count].gid = gid;
+            waiters[count++].ticket = subtxn->ticket;
+        }
+    }
+    if (count == 0)
         return false;
-    const Txn__Subtransaction *subtxn =
-        state->subtxns[sequence_pick((unsigned)state->n_subtxns)];
-    if (subtxn->held || subtxn->single != NULL)
-        return false;
-    withdraw(gid, (unsigned)subtxn->ticket);
+    unsigned chosen = sequence_pick(count);
+    withdraw(waiters[chosen].gid, (unsigned)waiters[chosen].ticket);
     collect_late_answers();
     return true;
 }
@@ -502,7 +521,11 @@ static bool abort_attempt(void)
     if (a == NULL)
         return false;
     if (has_decide) {
-        answer_client(give_up(a->begun), a->transaction, true);
+        // Large values are slow to copy, so few sequences really have one.
+        bool is_too_large = !world.is_serial && sequence_chance(15);
+        answer_client(is_too_large ? decide_too_large(a->begun)
+                                   : give_up(a->begun),
+                      a->transaction, true);
     } else {
         unlock(a->begun);
         collect_late_answers();
@@ -574,6 +597,23 @@ static bool confirm_decision(void)
     if (!a->is_finished[gid] && !may_skip_finish)
         return false;
     confirm(gid, a->begun);
+    return true;
+}
+
+// A group that seems to have left is confirmed for all of a sender's aborts.
+static bool confirm_departed(void)
+{
+    const struct attempt *first = pick_attempt(is_unconfirmed);
+    if (first == NULL)
+        return false;
+    uint64_t gid = pick_participant(first);
+    for (unsigned i = 0; i < world.n_attempts; i++) {
+        const struct attempt *a = &world.attempts[i];
+        if (number_of(a)->gid == number_of(first)->gid && is_unconfirmed(a) &&
+            is_participant(a, gid) &&
+            (a->outcome == OUTCOME_ABORT || a->is_finished[gid]))
+            confirm(gid, a->begun);
+    }
     return true;
 }
 
@@ -685,9 +725,9 @@ const struct sequence_move group_moves[] = {
     {confirm_decision, .step = STEP_ONE_GROUP, .weight = 7},
     {move_shard, .step = STEP_ONE_GROUP, .weight = 1},
     {catch_up, .step = STEP_ONE_GROUP, .weight = 3},
-    {retry_aborted, .step = STEP_LOCKS, .weight = 6},
+    {retry_with_timestamp, .step = STEP_LOCKS, .weight = 8},
     {get_or_put, .step = STEP_LOCKS, .weight = 3},
-    {stop_waiting, .step = STEP_LOCKS, .weight = 3},
+    {stop_waiting, .step = STEP_LOCKS, .weight = 5},
     {ask_for_vote, .step = STEP_PARTICIPANT, .weight = 18},
     {decide_by_votes, .step = STEP_PARTICIPANT, .weight = 6},
     {run_phase_one, .step = STEP_PARTICIPANT, .weight = 10},
@@ -695,6 +735,8 @@ const struct sequence_move group_moves[] = {
     {deliver_decisions, .step = STEP_PARTICIPANT, .weight = 4},
     {send_wound, .step = STEP_DEADLOCKS, .weight = 5},
     {scan, .step = STEP_ABANDONED, .weight = 10},
+    {confirm_departed, .step = STEP_LATE_MESSAGES, .weight = 8},
+    {abort_attempt, .step = STEP_LATE_MESSAGES, .weight = 6},
     {move_shard, .step = STEP_MOVES, .weight = 6},
     {offer_any, .step = STEP_MOVES, .weight = 4},
     {.make = NULL},
@@ -716,16 +758,17 @@ static void store_large_value(void)
     free(large);
 }
 
-// Leaves the coordinator group of keys 1 and 3 room for one more decision.
+// Leaves the coordinator group of keys 1 and 3 room for one more decision, or
+// none.
 static void store_backlog(void)
 {
-    enum { BACKLOG = TXNS_DECISIONS_MAX - 1 };
-    static Txn__Number numbers[BACKLOG];
-    static Txn__Decision aborts[BACKLOG];
-    static Txn__Decision *list[BACKLOG];
+    static Txn__Number numbers[TXNS_DECISIONS_MAX];
+    static Txn__Decision aborts[TXNS_DECISIONS_MAX];
+    static Txn__Decision *list[TXNS_DECISIONS_MAX];
     uint64_t gid = (uint64_t)(world.configs[1][1] - '0');
     Txn__Transaction *txn = parse_ops("3");
-    for (size_t i = 0; i < BACKLOG; i++) {
+    size_t count = TXNS_DECISIONS_MAX - sequence_pick(2);
+    for (size_t i = 0; i < count; i++) {
         txn__number__init(&numbers[i]);
         numbers[i].gid = gid;
         numbers[i].count = i + 1;
@@ -735,10 +778,10 @@ static void store_backlog(void)
         list[i] = &aborts[i];
     }
     Txn__State state = TXN__STATE__INIT;
-    state.count = state.n_decisions = BACKLOG;
+    state.count = state.n_decisions = count;
     state.decisions = list;
-    unit_call("group %d has TXNS_DECISIONS_MAX - 1 decisions for group %d",
-              (int)gid, (int)txn->groups[0]->gid);
+    unit_call("group %d has %zu decisions for group %d; the limit is %d",
+              (int)gid, count, (int)txn->groups[0]->gid, TXNS_DECISIONS_MAX);
     ck_assert_int_eq(txns_load(txns_at(gid), &state, groups[gid]), ERR_OK);
     txn__transaction__free_unpacked(txn, NULL);
 }

@@ -103,6 +103,7 @@ void change_begin(struct change *c, struct txns *t)
     c->has_next = txns_state(t)->next != NULL;
     c->leaving_keys = c->has_next ? ~facts_keys_in(t, txns_state(t)->next) : 0;
     c->has_stages = false;
+    c->suspect = ENDING_NONE;
 }
 
 struct watched *change_find(struct change *c, const Txn__Number *number)
@@ -179,17 +180,17 @@ static void match_state(struct change *c)
     }
 }
 
-// The rule that protects a subtransaction which the entry must not end.
-static const struct rule_text *rule_of_staying(const struct change *c,
-                                               const struct watched *w)
+// Returns the rule to cite if the entry has ended `w`, which should stay.
+static const struct rule_text *rule_of_loss(const struct change *c,
+                                            const struct watched *w,
+                                            const struct rule_text *usual)
 {
-    if (w->is_arrival)
-        return &TAKE;
-    if (c->subtxns[c->count - 1].is_arrival && !c->has_stages)
-        return w->was.is_own || w->gets_wounded ? &VICTIMS : &PROMISE;
-    if (has_reply(w, TXN__STATUS__WRONG_GROUP))
-        return &REFUSE;
-    return &PROMISE;
+    if (w->is_arrival || w->now != NULL || c->suspect == ENDING_NONE)
+        return usual;
+    if (c->suspect == ENDING_MARK && w->was.is_own &&
+        facts_decision(c->t, w->was.number.count) != NULL)
+        return &VICTIMS;
+    return RULE_OF_ENDING[c->suspect];
 }
 
 static void judge_ending(const struct change *c, const struct watched *w)
@@ -216,7 +217,7 @@ static void judge_ending(const struct change *c, const struct watched *w)
 
 static void judge_holder(const struct change *c, const struct watched *w)
 {
-    rule_expect(rule_of_staying(c, w), w->now != NULL && w->now->held,
+    rule_expect(rule_of_loss(c, w, &PROMISE), w->now != NULL && w->now->held,
                 "%s has lost its locks", name(w));
     rule_expect(&TICKET, w->replies == 0,
                 "%s already had its locks, but its ticket gets %s", name(w),
@@ -228,12 +229,12 @@ static void judge_waiter(const struct change *c, const struct watched *w)
     rule_expect(&TICKET, w->replies <= 1, "%s gets %u replies", name(w),
                 w->replies);
     if (w->reply == NULL) {
-        rule_expect(&TICKET, w->now != NULL && !w->now->held,
-                    "%s no longer waits, but its ticket gets no reply",
-                    name(w));
+        rule_expect(
+            rule_of_loss(c, w, &TICKET), w->now != NULL && !w->now->held,
+            "%s no longer waits, but its ticket gets no reply", name(w));
         return;
     }
-    rule_expect(rule_of_staying(c, w), has_run(w), "%s gets %s", name(w),
+    rule_expect(rule_of_loss(c, w, &TAKE), has_run(w), "%s gets %s", name(w),
                 answer_text(w->reply));
     if (has_reply(w, TXN__STATUS__YES))
         rule_expect(&TAKE, w->now != NULL && w->now->held,

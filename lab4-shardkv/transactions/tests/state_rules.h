@@ -61,6 +61,8 @@ struct change {
 
     // The entry frees locks in several stages, and each may wake others.
     bool has_stages;
+    // The likely reason if it deletes a subtransaction that should stay.
+    enum ending suspect;
 };
 
 // Call this before the entry is applied.
