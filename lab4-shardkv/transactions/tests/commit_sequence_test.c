@@ -1,6 +1,7 @@
 // Generated votes, faults and decisions for the coordinator. Most moves change
 // how a group of mock_groups.h behaves, and the end of a sequence then runs
 // votes_decide, commit_decide or commit_finish under their rules.
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -283,6 +284,12 @@ static bool shorten_deadline(void)
 
 static void end_phase_one(void)
 {
+    // cond_wait goes by the real clock. So for threads, the present is in its
+    // past, which ends their pauses, and the deadline is in its future.
+    if (mock_groups_see_threads()) {
+        mock_network_time_out(0);
+        phase_one.ticks = INT_MAX;
+    }
     judged_commit_decide(coordinator, &phase_one);
 }
 

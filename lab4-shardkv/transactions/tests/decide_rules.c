@@ -261,9 +261,9 @@ static void judge_timeout_abort(const Txn__Answer *decided)
                 "the Decide contains %s, although group %d has not voted",
                 answer_text(decided), gid);
     rule_expect(&KEEP_ASKING, is_late,
-                "the coordinator aborts, although the deadline is at tick %d, "
-                "and group %d may still vote",
-                run.plan->ticks, gid);
+                "the coordinator aborts before its deadline, although group %d "
+                "may still vote",
+                gid);
     rule_expect(&PROMPT, run.refusals_sent <= MOCK_SERVERS,
                 "a group has refused %u times, but rpc_gather was ended each "
                 "time before that reply arrived",
