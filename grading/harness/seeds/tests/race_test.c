@@ -57,6 +57,16 @@ START_TEST(a_race_names_both_accesses)
 }
 END_TEST
 
+// The creator changes its local variable before the new thread first reads it.
+START_TEST(a_threads_argument_is_shared)
+{
+    expect("changed_argument", FINDING_DATA_RACE);
+    assert_said(last_run.race_report, "(changed_argument)");
+    expect("changed_behind_argument", FINDING_DATA_RACE);
+    expect("argument_changed_after_join", FINDING_PASSED);
+}
+END_TEST
+
 // The C library and the course's libraries are compiled without calls of the
 // check, but their accesses to a node's memory must count too. Here the racing
 // access is inside xmemdup, printf, protobuf-c and buf_append, in that order.
@@ -145,6 +155,8 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"races", "a race is reported with both accesses and their locks",
          a_race_names_both_accesses, 0},
+        {"races", "a local variable that a new thread can reach is checked",
+         a_threads_argument_is_shared, 0},
         {"races", "what a given function reads or writes counts",
          given_functions_access_memory, 0},
         {"races", "locks, atomics, volatile and semaphores order accesses",

@@ -86,6 +86,51 @@ static void use_own_memory(void *unused)
     free(block);
 }
 
+// --- Local variables of a thread that starts another ------------------------
+
+static void *read_later(void *number)
+{
+    clock_sleep_ms(100);
+    SHOW(*(int *)number);
+    return NULL;
+}
+
+static void changed_argument(void)
+{
+    int number = 0;
+    pthread_t thread;
+    pthread_create(&thread, NULL, read_later, &number);
+    number++;
+    pthread_join(thread, NULL);
+}
+
+static void argument_changed_after_join(void)
+{
+    int number = 0;
+    pthread_t thread;
+    pthread_create(&thread, NULL, read_later, &number);
+    pthread_join(thread, NULL);
+    number++;
+}
+
+static void read_indirectly(void *pointer)
+{
+    read_later(*(int **)pointer);
+}
+
+// The argument is not on the stack, but leads there.
+static void changed_behind_argument(void)
+{
+    int number = 0;
+    int **pointer = xmalloc(sizeof *pointer);
+    *pointer = &number;
+    struct thread *thread;
+    thread_start("reader", read_indirectly, pointer, &thread);
+    number++;
+    thread_join(thread);
+    free(pointer);
+}
+
 // --- Accesses inside library functions --------------------------------------
 
 static char text[1000] = "old";
@@ -276,6 +321,9 @@ int node_main(int argc, char **argv)
 {
     static const struct node_function other_cases[] = {
         {"orders_before_a_start", orders_before_a_start},
+        {"changed_argument", changed_argument},
+        {"argument_changed_after_join", argument_changed_after_join},
+        {"changed_behind_argument", changed_behind_argument},
         {"uninitialized", uninitialized},
         {NULL, NULL},
     };
