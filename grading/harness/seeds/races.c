@@ -35,6 +35,9 @@ enum {
     // runs, and a harmless cycle would be tried again in every seed.
     TRIED_SEEDS_MAX = 3,
     STACK_INDENT = 2,
+    // The function that should have locked may be far up the stack, as when
+    // journal_open calls back into the lab.
+    CALLERS_MAX = 4,
 };
 
 bool races_apply_to(const struct graded_test *test)
@@ -105,7 +108,7 @@ static void print_step(FILE *text, FILE *summary, const char *program,
 
     print_action(text, site);
     print_held_lock(text, program, site);
-    source_print_callers(text, STACK_INDENT, &stack, 1, quotes);
+    source_print_callers(text, STACK_INDENT, &stack, CALLERS_MAX, quotes);
 
     print_action(summary, site);
     // The summary names two frames: stack.first, which is in a lab or its test,

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 enum {
-    RACE_FRAMES = 6,
+    RACE_FRAMES = 12,
     RACE_STEPS_MAX = 4,  // threads in a lock cycle
     RACE_CYCLES_MAX = 3, // different cycles in one run
 };

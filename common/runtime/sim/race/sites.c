@@ -7,7 +7,6 @@
 
 enum {
     TABLE_SIZE = 2 * RACE_SITES_MAX,
-    GIVEN_FRAMES = 12, // the most between an access and the lab's code
 };
 
 static struct race_site sites[RACE_SITES_MAX];
@@ -23,26 +22,6 @@ uint32_t race_offset(const void *where)
     return (uint32_t)(at - code->begin);
 }
 
-// Stops where the lab's frames end, since a library that has called back into
-// the lab may have no frame pointers.
-static void find_frames(race_frame frame, uint32_t offsets[RACE_FRAMES])
-{
-    const struct coroutine *c = &race_current->thread->coroutine;
-    const char *last = (const char *)c->bottom + c->size - 2 * sizeof *frame;
-    size_t count = 0;
-    for (int depth = 0; count < RACE_FRAMES; depth++) {
-        uint32_t offset = race_offset(frame[1]);
-        if (offset != 0)
-            offsets[count++] = offset;
-        else if (count > 0 || depth == GIVEN_FRAMES)
-            return;
-        const char *caller = frame[0];
-        if (caller <= (const char *)frame || caller > last)
-            return;
-        frame = frame[0];
-    }
-}
-
 static size_t hash_of(const struct race_site *site)
 {
     uint64_t hash = site->locked_at;
@@ -55,7 +34,7 @@ uint16_t race_site_here(enum race_action action, race_frame frame)
 {
     const struct race_thread *t = race_current;
     struct race_site site = {.action = action};
-    find_frames(frame, site.frames);
+    sim_stack_walk(t->thread, frame, site.frames, RACE_FRAMES);
     if (t->held_count > 0)
         site.locked_at = t->held[t->held_count - 1]->locked_at;
     if (t->thread->task.method == NULL)

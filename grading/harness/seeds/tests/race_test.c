@@ -57,6 +57,16 @@ START_TEST(a_race_names_both_accesses)
 }
 END_TEST
 
+// The function that should have locked is not the one that makes the access.
+// The frames of a library lie between the two.
+START_TEST(a_report_passes_a_callback)
+{
+    expect("callback", FINDING_DATA_RACE);
+    assert_said(last_run.race_report, "(write_unlocked)");
+    assert_said(last_run.race_report, "(load_unlocked)");
+}
+END_TEST
+
 // The creator changes its local variable before the new thread first reads it.
 START_TEST(a_threads_argument_is_shared)
 {
@@ -155,6 +165,8 @@ int main(int argc, char **argv)
     const struct unit_test tests[] = {
         {"races", "a race is reported with both accesses and their locks",
          a_race_names_both_accesses, 0},
+        {"races", "a report names the callers behind a callback",
+         a_report_passes_a_callback, 0},
         {"races", "a local variable that a new thread can reach is checked",
          a_threads_argument_is_shared, 0},
         {"races", "what a given function reads or writes counts",

@@ -131,6 +131,26 @@ static void changed_behind_argument(void)
     free(pointer);
 }
 
+// --- Callbacks --------------------------------------------------------------
+
+static void write_unlocked(void)
+{
+    value++;
+}
+
+static void called_back(void)
+{
+    write_unlocked();
+}
+
+// pthread_once stands for any given function that calls back, such as
+// journal_open.
+static void load_unlocked(void *unused)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, called_back);
+}
+
 // --- Accesses inside library functions --------------------------------------
 
 static char text[1000] = "old";
@@ -303,6 +323,7 @@ static const struct {
     {"only_reads", read_unlocked, read_unlocked},
     {"neighbors", write_first_byte, write_second_byte},
     {"reused_memory", use_own_memory, use_own_memory},
+    {"callback", load_unlocked, write_locked},
     {"long_copy", write_end_of_text, copy_text},
     {"printed", write_text, print_text},
     {"packed", pack_text, write_text},
