@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/buf.h"
@@ -120,6 +122,45 @@ void *__wrap_xmemdup(const void *data, size_t size)
     void *copy = xmemdup(data, size);
     WRITES(copy, size);
     return copy;
+}
+
+// --- Pages, whose addresses the system gives out again ----------------------
+
+// Their next use may be another mapping, or the stack of a new thread.
+int __wrap_munmap(void *pages, size_t size)
+{
+    size_t page = (size_t)getpagesize();
+    int result = munmap(pages, size);
+    if (result == 0)
+        race_forget(pages, (size + page - 1) / page * page);
+    return result;
+}
+
+// With MAP_FIXED, this replaces pages that are still mapped.
+void *__wrap_mmap(void *hint, size_t size, int protection, int flags, int fd,
+                  off_t offset)
+{
+    void *pages = mmap(hint, size, protection, flags, fd, offset);
+    if (pages != MAP_FAILED)
+        race_forget(pages, size);
+    return pages;
+}
+
+void *__wrap_mmap64(void *hint, size_t size, int protection, int flags, int fd,
+                    off_t offset) __attribute__((alias("__wrap_mmap")));
+
+void *__wrap_mremap(void *old, size_t old_size, size_t size, int flags, ...)
+{
+    va_list rest;
+    va_start(rest, flags);
+    void *target = (flags & MREMAP_FIXED) != 0 ? va_arg(rest, void *) : NULL;
+    va_end(rest);
+    void *pages = mremap(old, old_size, size, flags, target);
+    if (pages != MAP_FAILED) {
+        race_forget(old, old_size);
+        race_forget(pages, size);
+    }
+    return pages;
 }
 
 // --- Strings ----------------------------------------------------------------

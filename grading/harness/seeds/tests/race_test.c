@@ -104,12 +104,13 @@ START_TEST(synchronized_accesses_do_not_race)
 END_TEST
 
 // Nothing orders the threads here, but they only read, or write adjacent bytes,
-// or use a heap block and a stack that the other thread has given up.
+// or use a heap block, a stack or a page that the other thread has given up.
 START_TEST(separate_memory_does_not_race)
 {
     expect("only_reads", FINDING_PASSED);
     expect("neighbors", FINDING_PASSED);
     expect("reused_memory", FINDING_PASSED);
+    expect("reused_page", FINDING_PASSED);
 }
 END_TEST
 

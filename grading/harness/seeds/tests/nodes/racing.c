@@ -15,6 +15,7 @@
 #include <semaphore.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 
 #include "common/kv/api.pb-c.h"
 #include "common/runtime/alloc.h"
@@ -84,6 +85,15 @@ static void use_own_memory(void *unused)
     snprintf(local, sizeof local, "%p", unused);
     memcpy(block, local, sizeof local);
     free(block);
+}
+
+// The system gives the second thread the first one's page again.
+static void use_own_page(void *unused)
+{
+    char *page = mmap(NULL, 1, PROT_READ | PROT_WRITE,
+                      MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    page[0] = 1;
+    munmap(page, 1);
 }
 
 // --- Local variables of a thread that starts another ------------------------
@@ -323,6 +333,7 @@ static const struct {
     {"only_reads", read_unlocked, read_unlocked},
     {"neighbors", write_first_byte, write_second_byte},
     {"reused_memory", use_own_memory, use_own_memory},
+    {"reused_page", use_own_page, use_own_page},
     {"callback", load_unlocked, write_locked},
     {"long_copy", write_end_of_text, copy_text},
     {"printed", write_text, print_text},
