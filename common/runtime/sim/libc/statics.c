@@ -7,6 +7,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/sim/heap.h"
 #include "common/runtime/sim/libc/libc_private.h"
+#include "common/runtime/sim/race.h"
 
 enum {
     TEXT_BYTES = 64,
@@ -31,7 +32,7 @@ static struct statics *statics(void)
 // NOLINTBEGIN(bugprone-reserved-identifier)
 char *__wrap_strtok(char *text, const char *separators)
 {
-    return strtok_r(text, separators, &statics()->rest);
+    return race_strtok(text, separators, &statics()->rest);
 }
 
 char *__wrap_strerror(int number)

@@ -8,8 +8,10 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/output.h"
+#include "common/runtime/race_notes.h"
 #include "common/runtime/sim/heap.h"
 #include "common/runtime/sim/libc/libc_private.h"
+#include "common/runtime/sim/race.h"
 
 // libc links all open streams into one list, so none may remain in the heap of
 // a node that has ended.
@@ -122,6 +124,7 @@ void __wrap_setlinebuf(FILE *file)
 
 ssize_t __wrap_write(int fd, const void *bytes, size_t size)
 {
+    race_read(bytes, size);
     if (!is_output(fd))
         return write(fd, bytes, size);
     return output_print(fd, slice_of(bytes, size)) ? (ssize_t)size : -1;
@@ -129,6 +132,7 @@ ssize_t __wrap_write(int fd, const void *bytes, size_t size)
 
 int __wrap_vdprintf(int fd, const char *format, va_list arguments)
 {
+    race_note_format(format, arguments);
     if (!is_output(fd))
         return vdprintf(fd, format, arguments);
     return vfprintf(fd == STDOUT_FILENO ? stdout : stderr, format, arguments);

@@ -1,10 +1,10 @@
 // messages.c - reports what protobuf-c reads and frees for a lab: see
-// wrappers.c.
+// wrappers.h.
 #include <protobuf-c/protobuf-c.h>
 #include <stdlib.h>
 
 #include "common/runtime/race_notes.h"
-#include "common/runtime/sim/race/private.h"
+#include "common/runtime/sim/race/wrappers.h"
 
 static size_t size_of(ProtobufCType type)
 {
@@ -73,7 +73,6 @@ static void free_piece(void *frame, void *piece)
     free(piece);
 }
 
-#pragma GCC diagnostic ignored "-Wmissing-prototypes"
 // NOLINTBEGIN(bugprone-reserved-identifier)
 
 ProtobufCMessage *

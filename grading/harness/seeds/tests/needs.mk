@@ -16,13 +16,14 @@ $(HERE)/found_test-sim: | $(call searches,lab2-pbservice/) $(OUT)/tests/lab2-pbs
 
 SLOW_TESTS += $(patsubst %,$(HERE)/%_test-sim,batch found libc plain seeds worlds)
 
-# race_test needs nodes/racing.c built like a lab's node, with the hooks of the race
+# race_test needs nodes/racing*.c built like a lab's node, with the hooks of the race
 # check. Only a debug build has that check, so other builds leave the test out.
 ifdef HAS_CHECKS
-racing := $(OUT)/$(FOLDER)/tests/nodes/racing
-$(racing).%: OWN_CFLAGS = $(LAB_CFLAGS)
-$(OUT)/racing/node.so: $(racing).race.o $(racing).o $(RACE_WRAPPERS)
-	$(call say,SO) $(LINKER) -shared -o $@ $< $$(WRAPPERS='$(RACE_WRAPPERS)' grading/harness/seeds/wrap-options $<)
+racing := $(patsubst %.c,$(OUT)/%,$(wildcard $(FOLDER)/tests/nodes/racing*.c))
+$(racing:=.o) $(racing:=.race.o): OWN_CFLAGS = $(LAB_CFLAGS)
+$(OUT)/racing/node.so: $(racing:=.race.o) $(racing:=.o) $(RACE_WRAPPERS)
+	$(call say,SO) $(LINKER) -shared -o $@ $(racing:=.race.o) \
+	    $$(WRAPPERS='$(RACE_WRAPPERS)' grading/harness/seeds/wrap-options $(racing:=.race.o))
 $(HERE)/race_test-sim: | $(OUT)/racing/node.so
 else
 ABSENT += $(FOLDER)/tests/race_test.c

@@ -91,6 +91,22 @@ START_TEST(given_functions_access_memory)
 }
 END_TEST
 
+// The second thread calls the function that the case is named for.
+START_TEST(string_functions_access_memory)
+{
+    char *functions[] = {
+        "atof",    "atoi",       "dprintf",  "fgets",   "fputs",
+        "fread",   "fwrite",     "memchr",   "printf",  "puts",
+        "sscanf",  "strcasecmp", "strchr",   "strlcat", "strlcpy",
+        "strncat", "strndup",    "strpbrk",  "strrchr", "strsep",
+        "strstr",  "strtok",     "strtoull", "write",   "xasprintf"};
+    for (size_t i = 0; i < sizeof functions / sizeof *functions; i++)
+        expect(functions[i], FINDING_DATA_RACE);
+    expect("two_strtoks", FINDING_DATA_RACE);
+    expect("beyond_the_match", FINDING_PASSED);
+}
+END_TEST
+
 // In each case, the first thread writes a variable, and a lock, a flag or a
 // semaphore orders that before the second thread's access.
 START_TEST(synchronized_accesses_do_not_race)
@@ -172,6 +188,8 @@ int main(int argc, char **argv)
          a_threads_argument_is_shared, 0},
         {"races", "what a given function reads or writes counts",
          given_functions_access_memory, 0},
+        {"races", "what a string or stream function touches counts, no more",
+         string_functions_access_memory, 0},
         {"races", "locks, atomics, volatile and semaphores order accesses",
          synchronized_accesses_do_not_race, 0},
         {"races", "reads, neighboring bytes and reused memory do not race",

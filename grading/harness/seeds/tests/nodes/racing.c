@@ -24,6 +24,7 @@
 #include "common/runtime/mutex.h"
 #include "common/runtime/thread.h"
 #include "grading/harness/seeds/tests/nodes/node.h"
+#include "grading/harness/seeds/tests/nodes/racing.h"
 
 static struct mutex lock_a, lock_b, outer;
 static int value;
@@ -322,11 +323,7 @@ static void uninitialized(void)
 
 // --- The cases --------------------------------------------------------------
 
-static const struct {
-    const char *name;
-    void (*first)(void *unused);
-    void (*second)(void *unused);
-} pairs[] = {
+static const struct racing_pair pairs[] = {
     {"unlocked_read", write_locked, read_unlocked},
     {"different_locks", write_locked, write_under_other_lock},
     {"same_lock", write_locked, write_locked},
@@ -347,7 +344,18 @@ static const struct {
     {"opposite_orders", forward, backward},
     {"orders_kept_apart", forward, backward_afterward},
     {"orders_below_a_lock", forward_inside, backward_inside},
+    {NULL, NULL, NULL},
 };
+
+// Returns whether the table has a case with this name.
+static bool run_pair(const struct racing_pair *table, const char *name)
+{
+    while (table->name != NULL && strcmp(table->name, name) != 0)
+        table++;
+    if (table->name != NULL)
+        run_both(table->first, table->second);
+    return table->name != NULL;
+}
 
 int node_main(int argc, char **argv)
 {
@@ -364,10 +372,7 @@ int node_main(int argc, char **argv)
     mutex_init(&outer);
     sem_init(&semaphore, 0, 0);
     buf_init(&buffer, sizeof text);
-    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
-        if (strcmp(argv[1], pairs[i].name) == 0) {
-            run_both(pairs[i].first, pairs[i].second);
-            return 0;
-        }
+    if (run_pair(pairs, argv[1]) || run_pair(library_pairs, argv[1]))
+        return 0;
     return run_named(other_cases, argc, argv);
 }

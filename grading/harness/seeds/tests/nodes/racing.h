@@ -1,0 +1,14 @@
+// racing.h - what the files of the racing node share: see racing.c.
+#ifndef GRADING_SEEDS_TESTS_NODES_RACING_H
+#define GRADING_SEEDS_TESTS_NODES_RACING_H
+
+// A case: two functions, each of which runs in its own thread.
+struct racing_pair {
+    const char *name; // NULL ends a table
+    void (*first)(void *unused);
+    void (*second)(void *unused);
+};
+
+extern const struct racing_pair library_pairs[]; // racing_library.c
+
+#endif
