@@ -107,6 +107,26 @@ START_TEST(string_functions_access_memory)
 }
 END_TEST
 
+// The first thread writes one member, and the second passes the whole struct to
+// a function, or assigns a function's result to it.
+START_TEST(copies_for_a_call_count)
+{
+    expect("small_argument", FINDING_DATA_RACE);
+    assert_said(last_run.race_report, "(pass_small)");
+    expect("large_argument", FINDING_DATA_RACE);
+    expect("small_result", FINDING_DATA_RACE);
+    assert_said(last_run.race_report, "(return_small)");
+    expect("large_result", FINDING_DATA_RACE);
+    expect("literals", FINDING_DATA_RACE);
+
+    expect("other_element", FINDING_PASSED);
+    assert_said(last_run.output, "count: 1");
+    expect("only_arguments", FINDING_PASSED);
+    expect("result_with_lock", FINDING_PASSED);
+    expect("atomic_result", FINDING_PASSED);
+}
+END_TEST
+
 // In each case, the first thread writes a variable, and a lock, a flag or a
 // semaphore orders that before the second thread's access.
 START_TEST(synchronized_accesses_do_not_race)
@@ -190,6 +210,8 @@ int main(int argc, char **argv)
          given_functions_access_memory, 0},
         {"races", "what a string or stream function touches counts, no more",
          string_functions_access_memory, 0},
+        {"races", "a struct that is passed or returned by value is checked",
+         copies_for_a_call_count, 0},
         {"races", "locks, atomics, volatile and semaphores order accesses",
          synchronized_accesses_do_not_race, 0},
         {"races", "reads, neighboring bytes and reused memory do not race",

@@ -26,7 +26,8 @@
 #include "grading/harness/seeds/tests/nodes/node.h"
 #include "grading/harness/seeds/tests/nodes/racing.h"
 
-static struct mutex lock_a, lock_b, outer;
+struct mutex lock_a;
+static struct mutex lock_b, outer;
 static int value;
 
 // Runs `second` after `first`, in another thread. Only a sleep lies between
@@ -372,7 +373,8 @@ int node_main(int argc, char **argv)
     mutex_init(&outer);
     sem_init(&semaphore, 0, 0);
     buf_init(&buffer, sizeof text);
-    if (run_pair(pairs, argv[1]) || run_pair(library_pairs, argv[1]))
+    if (run_pair(pairs, argv[1]) || run_pair(library_pairs, argv[1]) ||
+        run_pair(value_pairs, argv[1]))
         return 0;
     return run_named(other_cases, argc, argv);
 }
