@@ -69,7 +69,8 @@ static void print_action(FILE *out, const struct race_site *site)
     static const char *const verbs[] = {[RACE_READ] = "reads",
                                         [RACE_WRITE] = "writes",
                                         [RACE_FREE] = "frees",
-                                        [RACE_LOCK] = "asks for a lock"};
+                                        [RACE_LOCK] = "asks for a lock",
+                                        [RACE_UPDATE] = "updates a volatile"};
     if (site->thread[0] == '\0')
         fprintf(out, "a handler %s", verbs[site->action]);
     else

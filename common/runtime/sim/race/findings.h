@@ -14,7 +14,8 @@ enum {
     RACE_CYCLES_MAX = 3, // different cycles in one run
 };
 
-enum race_action { RACE_READ, RACE_WRITE, RACE_FREE, RACE_LOCK };
+// RACE_UPDATE reads and writes a volatile variable.
+enum race_action { RACE_READ, RACE_WRITE, RACE_FREE, RACE_LOCK, RACE_UPDATE };
 
 // A place at which a thread has accessed memory, or has asked for a lock.
 struct race_site {

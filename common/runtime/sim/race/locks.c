@@ -252,6 +252,7 @@ void race_lock_taken(const void *lock, const void *where)
         return;
     struct race_sync *s = race_sync_of(t->node, lock);
     race_sync_acquire(t, s);
+    t->last_read = NULL;
     t->wants = NULL;
     if (t->held_count == RACE_HELD_MAX)
         return;

@@ -67,3 +67,14 @@ void race_finding_complete(struct race_finding *finding)
     snprintf(all->program, sizeof all->program, "%s",
              sim_code_find(node->code.begin, &offset));
 }
+
+void race_found(uint16_t earlier, enum race_action action, race_frame frame)
+{
+    struct race_finding *race = &sim_record()->races.race;
+    if (race->count > 0)
+        return;
+    if (earlier != 0)
+        race->steps[race->count++].site = sites[earlier];
+    race->steps[race->count++].site = sites[race_site_here(action, frame)];
+    race_finding_complete(race);
+}

@@ -139,6 +139,22 @@ START_TEST(synchronized_accesses_do_not_race)
 }
 END_TEST
 
+// Two threads that update a volatile can lose an update. Its other uses work in
+// practice, and pass.
+START_TEST(volatile_updates_race)
+{
+    expect("volatile_counter", FINDING_DATA_RACE);
+    assert_said(last_run.race_report, "'first' updates a volatile, holding no");
+    assert_said(last_run.race_report, "(count_locked)");
+
+    expect("locked_counter", FINDING_PASSED);
+    expect("counter_with_reader", FINDING_PASSED);
+    expect("stopped_twice", FINDING_PASSED);
+    expect("turns", FINDING_PASSED);
+    expect("reused_counter", FINDING_PASSED);
+}
+END_TEST
+
 // Nothing orders the threads here, but they only read, or write adjacent bytes,
 // or use a heap block, a stack or a page that the other thread has given up.
 START_TEST(separate_memory_does_not_race)
@@ -214,6 +230,8 @@ int main(int argc, char **argv)
          copies_for_a_call_count, 0},
         {"races", "locks, atomics, volatile and semaphores order accesses",
          synchronized_accesses_do_not_race, 0},
+        {"races", "updates of a volatile race, but a volatile flag does not",
+         volatile_updates_race, 0},
         {"races", "reads, neighboring bytes and reused memory do not race",
          separate_memory_does_not_race, 0},
         {"races", "a lock cycle is a finding only if a rerun deadlocks",

@@ -248,6 +248,50 @@ static void write_as_reader(void *unused)
     pthread_rwlock_unlock(&rwlock);
 }
 
+// --- Updates of volatile variables ------------------------------------------
+
+static volatile int count;
+
+static void count_unlocked(void *unused)
+{
+    count++;
+}
+
+static void count_locked(void *unused)
+{
+    mutex_lock(&lock_a);
+    count += 2;
+    mutex_unlock(&lock_a);
+}
+
+static void read_count(void *unused)
+{
+    SHOW(count);
+}
+
+// A read and a write, but the value written does not depend on the read.
+static void stop_once(void *unused)
+{
+    static volatile int stop;
+    if (stop != 2)
+        stop = 1;
+}
+
+// The variable says whose turn it is, and so orders its own updates.
+static void count_second(void *unused)
+{
+    while (count != 1)
+        thread_yield();
+    count++;
+}
+
+static void count_in_own_memory(void *unused)
+{
+    volatile int *block = xcalloc(1, sizeof *block);
+    ++*block;
+    free((void *)block);
+}
+
 // --- Lock orders ------------------------------------------------------------
 
 static bool has_locked; // guarded by `outer`
@@ -339,6 +383,12 @@ static const struct racing_pair pairs[] = {
     {"appended", append, append},
     {"atomic_flag", publish, read_if_ready},
     {"volatile_flag", publish, read_if_flagged},
+    {"volatile_counter", count_unlocked, count_locked},
+    {"locked_counter", count_locked, count_locked},
+    {"counter_with_reader", count_unlocked, read_count},
+    {"stopped_twice", stop_once, stop_once},
+    {"turns", count_unlocked, count_second},
+    {"reused_counter", count_in_own_memory, count_in_own_memory},
     {"posted", publish, read_when_posted},
     {"reader_then_writer", write_as_reader, write_as_writer},
     {"two_readers", write_as_reader, write_as_reader},
