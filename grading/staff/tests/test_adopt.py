@@ -144,5 +144,6 @@ def test_make_points_builds_no_adopted_file(lab4):
 
     adopt(lab4)
     assert ACCEPTOR in commands("all")
+    assert ACCEPTOR.replace(".c", ".race.o") in commands("build/debug/sim/lab4.so")
     assert ".checked.o" in commands("points")
     assert ACCEPTOR not in commands("points")
