@@ -7,6 +7,8 @@ from grading.staff.tests.builders import copy_tree, run
 
 pytestmark = pytest.mark.slow
 
+BRANCH_HOOKS = "-fsanitize-coverage=trace-pc"
+
 
 def hooked_files_of_lab3(tree):
     """Returns the names of lab 3's files that have hooks in lab 4's nodes."""
@@ -42,7 +44,8 @@ def hooks_in(tmp_path, body):
         f"void tick(void) {{ now.ms++; {body} }}\n"
     )
     compiler = "gcc", "-I.", "-c", "-fsanitize=thread"
-    done = run("grading/make/race-compile", str(source), str(target), *compiler)
+    script = "grading/make/race-compile"
+    done = run(script, str(source), str(target), BRANCH_HOOKS, *compiler)
     assert (done.returncode, done.stderr) == (0, "")
     assert sorted(tmp_path.iterdir()) == [source, target]
     return subprocess.check_output(["nm", "-ju", target], text=True).split()

@@ -41,13 +41,4 @@ void __tsan_write_range(void *data, long size);
         (void)0)
 // NOLINTEND(bugprone-reserved-identifier, bugprone-macro-parentheses)
 
-// race-compile makes the compiler forget that it knows these functions.
-char *strcpy(char *, const char *);
-char *stpcpy(char *, const char *);
-char *strncpy(char *, const char *, __SIZE_TYPE__);
-char *strcat(char *, const char *);
-char *strncat(char *, const char *, __SIZE_TYPE__);
-int sprintf(char *, const char *, ...);
-int snprintf(char *, __SIZE_TYPE__, const char *, ...);
-
 #endif
