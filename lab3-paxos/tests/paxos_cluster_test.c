@@ -281,6 +281,21 @@ static void expect_short_waits(struct cluster *c, struct peers *p,
                   TIMES, SHORT, (int)took);
 }
 
+// The votes of one phase never arrive.
+static void expect_phase_ends(struct cluster *c, struct peers *p,
+                              int64_t instance, const char *phase)
+{
+    int64_t begun_ms = clock_now_ms();
+    peers_fail_to_decide(p, "s1", instance, "a", WHILE / 4);
+    peers_fail_to_decide(p, "s1", instance, "b", WHILE / 4);
+    int64_t took = (clock_now_ms() - begun_ms) / cluster_tick_ms();
+    ck_assert_msg(took < 3 * WHILE / 2,
+                  "twice, Propose had a deadline after %d ticks, and got no "
+                  "answer to %s; together they took %d ticks",
+                  WHILE / 4, phase, (int)took);
+    peers_expect_fate(p, "s1", instance, FATE_PENDING);
+}
+
 // Votes would be waited for much longer than for a deadline. And no thread
 // continues what Propose has given up.
 static void propose_ends_at_its_deadline(struct cluster *c)
@@ -288,18 +303,15 @@ static void propose_ends_at_its_deadline(struct cluster *c)
     struct peers *p = peers_begin_patient(c, 3, 8);
     cluster_partition(c, "s1", "s2 s3", CUT_SILENT);
     expect_no_wait_for_others(c, p, 2);
-    int64_t begun_ms = clock_now_ms();
-    peers_fail_to_decide(p, "s1", 0, "a", WHILE / 4);
-    peers_fail_to_decide(p, "s1", 0, "b", WHILE / 4);
-    cluster_expect_le(c, clock_now_ms() - begun_ms,
-                      3 * WHILE / 2 * cluster_tick_ms() - 1,
-                      "ms until two Proposes at s1 time out");
-    peers_expect_fate(p, "s1", 0, FATE_PENDING);
+    expect_phase_ends(c, p, 0, "Prepare");
     cluster_heal(c);
     peers_decide(p, "s1", 0, "c", SOON); // and nothing is stuck
     peers_expect(p, 0, "c"); // "a" and "b" had no quorum of promises
     peers_await(p, "s1 s2 s3", 0, SOON);
     peers_await(p, "s1 s2 s3", 2, SOON);
+
+    cluster_lose(c, "s2 s3", "Paxos.Accept", 100, 0);
+    expect_phase_ends(c, p, 3, "Accept");
 
     cluster_flags(c, FAULT_FAST_LOSS);
     cluster_lose(c, "s2 s3", NULL, 100, 0);
