@@ -185,3 +185,14 @@ def test_the_tsan_variant_says_that_it_sees_no_simulated_races(goal, tmp_path):
     if goal == "test":
         assert not says_so("test")
         assert not says_so("tsan")
+
+
+@pytest.mark.parametrize(
+    "words, is_long", [(["LAB=1"], True), (["LAB=1", "T=a"], False), (["LAB=0"], False)]
+)
+@pytest.mark.slow
+def test_valgrind_says_first_that_a_whole_lab_takes_long(words, is_long, tmp_path):
+    done = make("-n", "valgrind", *words, f"BUILD={tmp_path}")
+    assert done.returncode == 0, done.stdout
+    before_the_build = done.stdout.partition("make test ")[0]
+    assert (" minutes" in before_the_build) == is_long

@@ -29,6 +29,12 @@ def test_ci_types_the_readmes_first_commands_on_a_bare_system():
     assert set(first) == ON_A_BARE_SYSTEM
 
 
+def test_the_release_check_runs_the_readmes_valgrind_whole():
+    readme = Path("README.md").read_text()
+    lab = re.search(r"(?s)    cd lab(\d)-.*?    make valgrind ", readme)[1]
+    assert f"make valgrind LAB={lab} SEED=1" in [step.command for step in steps.SLOW]
+
+
 def test_each_slow_check_has_a_form_in_ci():
     slow = {entry_point(step.command) for step in steps.SLOW + steps.EXPLORING}
     assert slow - IN_CI == set()
