@@ -12,8 +12,8 @@ enum {
     ATTEMPT = MOCK_MARK + 2,
     ASK_MS = COMMIT_ASK_TICKS * MOCK_TICK_MS,
     HUNG_DELAY_TICKS = 30,
-    // A round of calls takes twice ASK_MS if a group is silent.
-    ASK_AGAIN_TICKS = 2 * COMMIT_ASK_TICKS + 8,
+    SLOW_ASK_MS = 2 * ASK_MS, // after a group has been silent
+    ASK_AGAIN_MS = SLOW_ASK_MS + 8 * MOCK_TICK_MS, // a round, and some pauses
     DECIDES_MAX = 8, // while the log gives no reply
 };
 
@@ -125,9 +125,8 @@ static void judge_timeout(const struct mock_group *g, int64_t deadline_ms)
 {
     int64_t now_ms = clock_now_ms();
     int64_t end_ms = deadline_ms < run.votes_ms ? deadline_ms : run.votes_ms;
-    // Timeouts are doubled after a group has been silent.
     bool is_first = mock_groups_elapsed_ms() == 0 && g->calls == 0;
-    rule_expect(&TIMEOUT, end_ms - now_ms <= (is_first ? 1 : 2) * ASK_MS,
+    rule_expect(&TIMEOUT, end_ms - now_ms <= (is_first ? ASK_MS : SLOW_ASK_MS),
                 "next, a Prepare has a timeout of %lld ms; a tick is %d ms",
                 (long long)(deadline_ms - now_ms), MOCK_TICK_MS);
     rule_expect(&TIMEOUT,
@@ -276,7 +275,7 @@ static void judge_timeout_abort(const Txn__Answer *decided)
                     (int)g->group.gid);
         rule_expect(&KEEP_ASKING,
                     g->call == CALL_OPEN ||
-                        now_ms - g->ended_ms <= ASK_AGAIN_TICKS * MOCK_TICK_MS,
+                        now_ms - g->ended_ms <= ASK_AGAIN_MS,
                     "group %d has not been asked again since tick %d",
                     (int)g->group.gid, tick_of(g->ended_ms));
     }

@@ -281,11 +281,12 @@ static void judge_begin(const struct situation *s, uint64_t ticket,
                         const Txn__Answer *reply)
 {
     bool is_wrong_group = has_status(reply, TXN__STATUS__WRONG_GROUP);
-    if (is_wrong_group && !s->is_served)
+    if (is_wrong_group && !(s->has_session && s->is_served))
         return;
-    if (!s->has_session)
-        expect_status(&COORDINATOR, reply, TXN__STATUS__WRONG_GROUP);
-    else if (s->session != SESSIONS_NEW)
+    rule_expect(&COORDINATOR, s->has_session,
+                "the reply is %s, although another group has the lowest shard",
+                answer_text(reply));
+    if (s->session != SESSIONS_NEW)
         judge_by_session(s, reply);
     else if (s->running != NULL)
         judge_joined(&JOIN, s->running, ticket, reply);

@@ -10,6 +10,7 @@
 
 enum {
     TIMEOUT_MS = COMMIT_ASK_TICKS * MOCK_TICK_MS,
+    SLOW_TIMEOUT_MS = 2 * TIMEOUT_MS, // as after a group has been silent
     // A coordinator may leave the endings beyond this number to its next call.
     ENDINGS_AT_LEAST = 64,
 };
@@ -79,7 +80,7 @@ static void judge_finish(struct mock_group *g, size_t server,
     rule_expect(&SEND, g->calls < FLOOD_CALLS, "group %d is called %u times",
                 (int)g->group.gid, g->calls + 1);
     rule_expect(&SEND,
-                deadline_ms - clock_now_ms() <= 2 * TIMEOUT_MS &&
+                deadline_ms - clock_now_ms() <= SLOW_TIMEOUT_MS &&
                     (deadline_ms - clock_now_ms() >= TIMEOUT_MS ||
                      mock_groups_elapsed_ms() > 0),
                 "next, a Finish has a timeout of %lld ms; d->deadline_ms was "
