@@ -56,24 +56,24 @@ static const struct graded_test tests[] = {
     TEST("T2", "2.4", "any sequence of wounds keeps the rules",
          "An older subtransaction wounds the younger ones in its way, and only "
          "their coordinator group aborts them.",
-         judged, STEP_DEADLOCKS, 1000),
+         judged, STEP_DEADLOCKS, 1500),
     TEST("T2", "2.3", "random transactions of several groups are atomic",
          "Transactions are serializable, in whatever order groups vote, wound "
          "and decide.",
-         serial, STEP_DEADLOCKS, 1000),
+         serial, STEP_DEADLOCKS, 1500),
     TEST("T3", "3.1", "any sequence of scans keeps the rules",
          "A scan reports each orphan and each stray, once its time is up.",
          judged, STEP_ABANDONED, 600),
     TEST("T3", "3.2", "any sequence of late messages keeps the rules",
          "A participant knows which attempts have ended, and the low-water "
          "mark passes no open one.",
-         judged, STEP_LATE_MESSAGES, 1000),
+         judged, STEP_LATE_MESSAGES, 1500),
     TEST("T3", "3.3", "any sequence of moves keeps the rules",
          "A shard leaves with the entry that frees its last locked key.",
-         judged, STEP_MOVES, 1000),
+         judged, STEP_MOVES, 1500),
     TEST("T3", "3.4", "transactions are serializable",
          "Transactions are serializable in any order of messages.", serial,
-         STEP_MOVES, 1000),
+         STEP_MOVES, 1500),
 };
 
 int main(int argc, char **argv)
