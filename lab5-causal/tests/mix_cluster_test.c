@@ -9,7 +9,9 @@ enum {
     BACKLOG_BYTES = WRITTEN_MAX - 200000,
     WATCHED_TICKS = 40, // in which a client reads at a server that catches up
     CROWDED_KEY = 2,    // it gets the most siblings that a key may have
+    QUIET_KEY = 6,      // unlike BUSY_KEY, it must converge
     MARKERS = 8, // keys with small values, spread evenly among the others
+    BEYOND_A_BYTE = 260, // writes at one server, so that its tokens grow
     MARKER_GAP = (KEYS - 1) / (MARKERS - 1),
 };
 
@@ -182,8 +184,12 @@ static void siblings(struct cluster *c)
 {
     struct mix *m = mix_begin(c, SERVERS_MAX, STEP_SIBLINGS);
     run_isolate(m->r);
-    CLUSTER_AT(mix_work(m, 250));
     int server = mix_pick_server(m);
+    for (int i = 0; i < BEYOND_A_BYTE; i++) {
+        mix_get(m, 1, server, i % KEYS);
+        mix_put(m, 1, server, i % KEYS, 0);
+    }
+    CLUSTER_AT(mix_work(m, 250));
     for (int i = 0; i < KEYS || m->written < BACKLOG_BYTES; i++)
         if (m->puts[i % KEYS] < SIBLINGS_MAX)
             mix_put(m, 1, server, i % KEYS, mix_pick_bytes(m, 60));
@@ -199,6 +205,19 @@ static void work_under_faults(struct mix *m)
     mix_work(m, 15);
     if (mix_chance(m, 20))
         work_during_pause(m);
+}
+
+// No later write can make a server repeat a message that is lost here.
+static void converge_after_loss(struct mix *m, const struct chain *chain)
+{
+    connect_chain(m, chain);
+    cluster_inject(m->r->c, &(struct cluster_rule){.at = m->r->names,
+                                                   .from = m->r->names,
+                                                   .lose_request_percent = 40});
+    mix_try_put(m, 1, mix_pick_server(m), QUIET_KEY);
+    cluster_wait_ticks(m->r->c, 4 * SLOW_TICKS);
+    connect_chain(m, chain);
+    CLUSTER_AT(mix_expect_convergence(m, false));
 }
 
 // After a restart, clients go on with their old tokens.
@@ -219,6 +238,8 @@ static void play_round(struct mix *m, int round)
         connect_chain(m, &chain);
     }
     CLUSTER_AT(mix_expect_convergence(m, mix_chance(m, 50)));
+    if (!may_crash)
+        converge_after_loss(m, &chain);
     for (int client = 2; client <= MIXERS && m->step == STEP_SESSIONS; client++)
         mix_get(m, client, mix_pick_server(m), 1); // it is no longer behind
     if (may_crash && round % 2 == 1)
@@ -310,8 +331,9 @@ static void await_on_narrow_link(struct run *r, int put)
                          put, SOON);
 }
 
-// A call takes a tick per 64 KiB, as step 3 allows, but only in a simulation.
-// s3 has a single peer, so no other sender shares that rate.
+// A call is delayed, and takes a tick per 64 KiB, as step 3 allows. Only a
+// simulation limits that rate. s3 has a single peer, so no other sender shares
+// it.
 static void backlog_takes_time(struct cluster *c)
 {
     struct mix *m = mix_begin(c, 3, STEP_GOSSIP);
@@ -322,6 +344,7 @@ static void backlog_takes_time(struct cluster *c)
     cluster_log(c, "from now on, a server receives 64 KiB in a tick");
     world_limit_bandwidth((int64_t)RPC_TICK_BYTES * 1000 / cluster_tick_ms());
     cluster_partition(c, "s2", "s3", CUT_REFUSE);
+    delay_calls(m, SLOW_TICKS);
     cluster_undo(c, partition);
     await_on_narrow_link(m->r, last);
     world_limit_bandwidth(0);
