@@ -159,9 +159,9 @@ static void check_answer(struct judged_shards *g, const Kv__Operation *op,
     rule_expect(is_served ? &RUNS : &WRONG_GROUP, is_same_answer(got, wanted),
                 "the result is %s; expected %s", shown_answer(got),
                 shown_answer(wanted));
-    // An old duplicate or a refusal by the store itself may count or not.
-    bool must_count = got != NULL && (got->status == KV__STATUS__OK ||
-                                      got->status == KV__STATUS__NO_KEY);
+    // An old duplicate gets no answer. A refusal by the store may count or not.
+    bool must_count = got == NULL || got->status == KV__STATUS__OK ||
+                      got->status == KV__STATUS__NO_KEY;
     if (must_count || (is_served && facts_counts(g).served > g->served))
         g->served++;
     rule_expect(&SERVED, facts_counts(g).served == g->served,
