@@ -45,6 +45,22 @@ static int ticks_seen(struct scanner *s, const Txn__Number *number)
     return 0;
 }
 
+// A withdrawn attempt that returns after a scan has missed it starts again at
+// 0.
+static void forget_absent(struct scanner *s, const Txn__State *state)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < s->n_timers; i++) {
+        bool is_there = false;
+        for (size_t k = 0; k < state->n_subtxns; k++)
+            is_there |=
+                is_same(&s->timers[i].number, state->subtxns[k]->number);
+        if (is_there)
+            s->timers[kept++] = s->timers[i];
+    }
+    s->n_timers = kept;
+}
+
 static int count_orphans(const struct due *d, const Txn__Number *number)
 {
     int count = 0;
@@ -112,6 +128,7 @@ void judged_due_look(uint64_t gid)
     unit_call("due_look(group %d)", (int)gid);
     due_look(&s->due, t, false);
     unit_result("%zu orphans, %zu strays", s->due.n_orphans, s->due.n_strays);
+    forget_absent(s, txns_state(t));
     for (size_t i = 0; i < txns_state(t)->n_subtxns; i++) {
         const Txn__Subtransaction *subtxn = txns_state(t)->subtxns[i];
         if (txns_is_coordinator(t, subtxn))
