@@ -27,7 +27,8 @@ enum {
     OPS_TEXT_MAX = 80,
     RECENT = 4, // most moves are about one of so many latest things
     FIRST_SINGLE_CLIENT = 1000,
-    TOTAL_MIN = 20, // of each kind of event, in all sequences of a test
+    FORMER_GID = 500, // groups that have left have gids around this one
+    TOTAL_MIN = 20,   // of each kind of event, in all sequences of a test
 };
 
 struct transaction {
@@ -295,7 +296,8 @@ static void send_begin(struct transaction *transaction, unsigned as_old_as)
     answer_client(entry, transaction, false);
 }
 
-static bool begin_transaction(void)
+// Returns a new transaction, or NULL if none can begin now.
+static struct transaction *add_transaction(void)
 {
     struct transaction new = {.ops = ""};
     unsigned n_ops = 1 + sequence_pick(sequence_chance(70) ? 4 : 2);
@@ -306,11 +308,35 @@ static bool begin_transaction(void)
     choose_session(&new);
     if (world.n_transactions == TRANSACTIONS_MAX ||
         (world.step < STEP_LOCKS && meets_others(&new)))
-        return false;
+        return NULL;
     struct transaction *transaction =
         &world.transactions[world.n_transactions++];
     *transaction = new;
-    send_begin(transaction, 0);
+    return transaction;
+}
+
+static bool begin_transaction(void)
+{
+    struct transaction *transaction = add_transaction();
+    if (transaction != NULL)
+        send_begin(transaction, 0);
+    return transaction != NULL;
+}
+
+// Each such timestamp is from another group that has left. Their clocks are
+// equal, and a later one may be older or younger.
+static bool retry_from_former_owner(void)
+{
+    struct transaction *transaction =
+        sequence_chance(90) ? add_transaction() : NULL;
+    if (transaction == NULL)
+        return false;
+    uint64_t gid = sequence_chance(50) ? FORMER_GID + world.n_transactions
+                                       : FORMER_GID - world.n_transactions;
+    pick_clients_config();
+    answer_client(begin_from(gid, transaction->client, transaction->sequence,
+                             transaction->ops),
+                  transaction, false);
     return true;
 }
 
@@ -726,6 +752,7 @@ const struct sequence_move group_moves[] = {
     {move_shard, .step = STEP_ONE_GROUP, .weight = 1},
     {catch_up, .step = STEP_ONE_GROUP, .weight = 3},
     {retry_with_timestamp, .step = STEP_LOCKS, .weight = 8},
+    {retry_from_former_owner, .step = STEP_LOCKS, .weight = 5},
     {get_or_put, .step = STEP_LOCKS, .weight = 3},
     {stop_waiting, .step = STEP_LOCKS, .weight = 5},
     {ask_for_vote, .step = STEP_PARTICIPANT, .weight = 18},
