@@ -136,8 +136,11 @@ static bool is_running(void)
     return world.is_running;
 }
 
-const struct mock_network mock_network = {answer_call, is_running,
-                                          note_clerk_pause};
+const struct mock_network mock_network = {
+    .answer = answer_call,
+    .is_running = is_running,
+    .note_sleep = note_clerk_pause,
+};
 
 // --- Moves -------------------------------------------------------------------
 

@@ -94,8 +94,11 @@ static struct rpc_answer answer_call(const char *to,
     return answer;
 }
 
-const struct mock_network mock_network = {answer_call, judged_clerk_is_running,
-                                          judged_clerk_sleeps};
+const struct mock_network mock_network = {
+    .answer = answer_call,
+    .is_running = judged_clerk_is_running,
+    .note_sleep = judged_clerk_sleeps,
+};
 
 // --- Moves -------------------------------------------------------------------
 
