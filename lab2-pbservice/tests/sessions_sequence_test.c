@@ -52,8 +52,9 @@ static uint64_t pick_client(void)
         return pick_named_client();
     if (!sequence_chance(70))
         return last_picked;
-    last_picked = judged_sessions_oldest(sequence_pick(3));
-    return last_picked != 0 ? last_picked : 11;
+    uint64_t old = judged_sessions_oldest(sequence_pick(3));
+    last_picked = old != 0 ? old : 11;
+    return last_picked;
 }
 
 // These are packed Kv.Answers. That of a Put is empty.
