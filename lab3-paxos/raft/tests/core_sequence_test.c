@@ -107,6 +107,11 @@ static bool propose_many_commands(void)
     return true;
 }
 
+static bool reorder_calls(void)
+{
+    return played_reorder_calls(propose_command);
+}
+
 // In step 4 the test sets match_index, which later steps learn from replies. It
 // falls only if a server has lost its disk.
 static bool learn_match(void)
@@ -233,6 +238,7 @@ static const struct sequence_move moves[] = {
     {learn_match, .step = 4, .weight = 30},
     {write_to_disk, .step = 4, .weight = 6},
     {propose_many_commands, .step = 5, .weight = 1},
+    {reorder_calls, .step = 5, .weight = 2},
     {write_all, .step = 6, .weight = 4},
     {report_change, .step = 6, .weight = 4},
     {ask_what_waits, .step = 6, .weight = 4},

@@ -75,5 +75,8 @@ bool played_exchange(void);     // a request, and at once its outcome
 bool played_exchange_all(void); // the same with each server
 bool played_begin_call(void);   // a request that stays unfinished
 bool played_finish_call(void);
+// Sends a request to one server after each of a few calls of `add_command`. The
+// requests arrive in any order, and the replies in any other.
+bool played_reorder_calls(bool (*add_command)(void));
 
 #endif

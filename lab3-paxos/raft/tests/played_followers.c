@@ -327,3 +327,38 @@ bool played_finish_call(void)
     }
     return false;
 }
+
+static void shuffle(struct call **calls, unsigned count)
+{
+    for (unsigned i = 1; i < count; i++) {
+        unsigned other = i - sequence_pick(i + 1);
+        struct call *moved = calls[i];
+        calls[i] = calls[other];
+        calls[other] = moved;
+    }
+}
+
+bool played_reorder_calls(bool (*add_command)(void))
+{
+    if (tested->servers == 1 || tested->role != RAFT_LEADER ||
+        !sequence_chance(90))
+        return false;
+    unsigned to = played_server(0);
+    played_accept(to); // a leader may send more at once after a success
+    struct call *calls[CALLS];
+    unsigned count = 0;
+    for (unsigned left = 2 + sequence_pick(2); left > 0; left--) {
+        add_command();
+        struct call *c = may_call(to) ? begin_call(to) : NULL;
+        if (c != NULL)
+            calls[count++] = c;
+    }
+    shuffle(calls, count);
+    for (unsigned i = 0; i < count; i++)
+        arrive(to, calls[i], (struct fate){.variant = 0});
+    shuffle(calls, count);
+    for (unsigned i = 0; i < count; i++)
+        finish_call(to, calls[i], (struct fate){.variant = 0});
+    played_accept(to);
+    return true;
+}
