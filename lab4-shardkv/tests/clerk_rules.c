@@ -98,7 +98,7 @@ static size_t index_of(const Shard__Config *config, uint64_t gid)
 }
 
 // The assignment counts an operation's failures in all. A clerk may instead
-// count anew after WRONG_GROUP, or at another group. The clerk may ask if any
+// count again after WRONG_GROUP, or at another group. The clerk may ask if any
 // such count has reached the group's size, and must ask if all of them have.
 static bool may_have_tried_all(void)
 {
