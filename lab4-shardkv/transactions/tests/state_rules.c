@@ -27,7 +27,7 @@ static const struct rule_text CONFLICT = {
     "and one of them writes it. A waiting one blocks only younger ones."};
 static const struct rule_text WAKE = {
     "1.5", "After an entry that frees locks or deletes subtransactions, all "
-           "unblocked subtransactions run, oldest first."};
+           "unblocked subtransactions run."};
 static const struct rule_text TICKET = {
     "1.5", "A subtransaction that has waited gets one reply, at its ticket, "
            "when it runs."};
