@@ -328,7 +328,7 @@ START_TEST(a_missing_donor_is_reported)
         "  cat m1 a1 | grep 'not implemented' >&2 && exit 1; done\n"
         "await 'shard 0 should come from group 5' a1\n"
         "await 'shard 5 should come from group 5' b1\n"
-        "sleep 1; grep -c 'shard 0 .* with --gid 5,' a1\n"
+        "sleep 1; grep -c 'shard 0 .* has --gid 5 ' a1\n"
         "lab4 status $o | grep -o '^.1 .*waits.*'\n",
         0,
         "1\n"
