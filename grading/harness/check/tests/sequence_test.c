@@ -196,6 +196,7 @@ END_TEST
 
 START_TEST(an_endless_loop_is_shrunk)
 {
+    setenv("LAB_LOOP_SCALE", "0.1", 1); // the first and the last try loop less
     expect_run("loop 2 100", "(an endless loop?)\n" SHORTEST "\n");
 }
 END_TEST
