@@ -107,6 +107,9 @@ class Tally:
         self, probe: Probe, row: Record, price: Price, payer: str | None
     ) -> None:
         """Records a run for the reports, and its cap, if it has either to show."""
+        is_free = payer is None and self.is_free_failure(row["finding"], price)
+        if payer is None and not is_free and Price.CAP not in price:
+            return  # such as a check that could not run
         about = {
             "part": probe.test.part,
             "test": probe.test.title,
@@ -128,7 +131,6 @@ class Tally:
             )
         elif payer is not None:
             failure.payer = payer
-        is_free = payer is None and self.is_free_failure(row["finding"], price)
         if failure.payer or failure.caps or is_free:
             self.checked.failures.append(failure)
 
