@@ -9,7 +9,7 @@
 #include "lab4-shardkv/transactions/txns.h"
 
 // The steps of the assignment that add to the groups' code.
-enum step {
+enum scenes_step {
     STEP_UNJUDGED = 0, // no rule is checked
     STEP_ONE_GROUP = 1,
     STEP_LOCKS = 3,
