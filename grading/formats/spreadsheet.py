@@ -18,7 +18,8 @@ SAVE_AS = 'save it as "CSV UTF-8 (comma delimited)"'
 WORKBOOKS = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")  # .xlsx and .ods; .xls
 DELIMITERS = ",;\t"
 HEADER_LINES_MAX = 20  # people put a title above a table
-FENCE = re.compile(r"(`{3,}|~{3,}) *\w*")  # encloses a table that was copied from Markdown
+# Encloses a table that was copied from Markdown.
+FENCE = re.compile(r"(`{3,}|~{3,}) *\w*")
 
 
 class Row(typing.NamedTuple):

@@ -95,11 +95,8 @@ class PinnedReleases(Releases):
         when the term has 3.
         """
         lab = self.here
-        if manifest and word_in(manifest, "lab") == lab.number:
-            form = word_in(manifest, "log") or ""
-            if form != lab.form:
-                raise Rejected(f"it solves an assignment other than {lab.name}")
         if manifest:
+            self._refuse_other_form(manifest)
             if choice := outdated_by(manifest, lab):
                 return choice
             is_earlier = self._is_earlier(manifest)
@@ -107,6 +104,12 @@ class PinnedReleases(Releases):
             # An early submission lacks a file that only later handouts have.
             is_earlier = bool(self.replaced) and predates(lab, files)
         return Choice(lab, substitute=UPGRADED if is_earlier else "")
+
+    def _refuse_other_form(self, manifest: str) -> None:
+        lab = self.here
+        form = word_in(manifest, "log") or ""
+        if word_in(manifest, "lab") == lab.number and form != lab.form:
+            raise Rejected(f"it solves an assignment other than {lab.name}")
 
     def _is_earlier(self, manifest: str) -> bool:
         """Returns whether a handout is from before an upgrade of the lab, or from
