@@ -202,7 +202,11 @@ def advice_on_failure(result: Result, test: Test) -> str:
     text = f"Start with the test {outcomes.link_to_output(result, test)}."
     step = result.test_steps.get(test.title, 0)
     if step:
-        text = f"Work on step {step}, the first one with a failed test. {text}"
+        text = (
+            f"Step {step} is the first whose command fails. If you have not finished "
+            "it, do that now. Otherwise, the mistake is there or in an earlier step. "
+            f"{text}"
+        )
     if step and test.section in result.sections:
         text += f" Reread {escaped(rule_phrase(result, test.section))}."
     elif test.section:

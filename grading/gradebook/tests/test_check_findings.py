@@ -399,14 +399,16 @@ def test_missing_code_comes_before_a_failed_test_of_a_later_step(place):
 
     result.stub_steps["2b try"] = 7
     advice = section(report_of(place, result), "advice")
-    assert advice.startswith("What to do Work on step 6") and "After that" in advice
+    assert (
+        advice.startswith("What to do Step 6 is the first") and "After that" in advice
+    )
 
 
 def test_a_step_without_stubs_is_named_by_its_failed_tests(place):
     result = passing(test_steps={LARGE.title: 7, PAYER.title: 8})
     fail(fail(result, LARGE, rank="2"), PAYER, rank="1")
     advice = section(report_of(place, result), "advice")
-    assert "Work on step 7" in advice and LARGE.name in advice
+    assert "Step 7 is the first" in advice and LARGE.name in advice
     assert "the rule “Backups” (step 4)" in advice
 
 
