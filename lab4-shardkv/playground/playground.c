@@ -297,14 +297,17 @@ int command_cluster(const struct arguments *arguments)
         wrong = place_check_groups(o);
     if (wrong != NULL)
         return program_complain(&lab4_program, EXIT_USAGE, wrong);
-    if (log.disk != NULL)
-        folder_make(log.disk); // if that fails, the servers say why
     // STAFF END
     process_interrupted(); // from now on, signals end the program cleanly
     struct playground *p = xcalloc(1, sizeof *p);
     p->options = options_of(arguments);
     p->program = process_own_path();
     int status = place_claim(&p->place, p->options->cluster);
+    // STAFF BEGIN
+    // This comes after the claim, whose directory may contain it.
+    if (status == 0 && log.disk != NULL)
+        folder_make(log.disk); // if that fails, the servers say why
+    // STAFF END
     if (status == 0)
         status = program_join(&lab4_program, p->place.folder, "k", &p->node);
     if (status == 0) {
