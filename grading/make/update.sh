@@ -35,7 +35,7 @@ new=$(mktemp -d)
 trap 'rm -rf "$new"' EXIT
 trap 'exit 1' HUP INT TERM
 tar -xzf - -C "$new" --strip-components=1 <"$from" ||
-    refuse "$from cannot be unpacked: download it again"
+    refuse "$from cannot be unpacked: unless ${new%/*} is full, download it again"
 [ "$(grep -sE '^(lab|log) ' "$new/MANIFEST")" = "$(grep -E '^(lab|log) ' MANIFEST)" ] ||
     refuse "$from is not a handout of this assignment"
 (cd "$new" && awk '$1 ~ /^(owned|locked)$/ { print $2 "  " $3 }' MANIFEST |
