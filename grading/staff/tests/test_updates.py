@@ -108,8 +108,7 @@ void mine(void)
 OWN_WORK = ("void mine(void)\n{\n", "void mine(void)\n{\n    begun();\n")
 
 
-def fitted(scratch, text):
-    """Returns the student's file after the script, and what the script printed."""
+def lay_updated_tree(scratch, text):
     digest = hashlib.sha256(NEW_STARTER.encode()).hexdigest()
     scripts = Path(labs.TOP).glob("grading/make/update-stubs*")
     files = {f"grading/make/{path.name}": path.read_bytes() for path in scripts}
@@ -117,6 +116,11 @@ def fitted(scratch, text):
     files[".update/00000000/lab/x.c.new"] = OLD_STARTER.encode()
     files[".update/11111111/lab/x.c.new"] = NEW_STARTER.encode()
     workbench.lay({**files, "lab/x.c": text.encode()}, scratch)
+
+
+def fitted(scratch, text):
+    """Returns the student's file after the script, and what the script printed."""
+    lay_updated_tree(scratch, text)
     first, second = (run("sh", "grading/make/update-stubs", cwd=scratch) for _ in "12")
     assert (first.returncode, first.stderr, second.stdout) == (0, "", "")
     return Path(scratch, "lab/x.c").read_bytes().decode(), first.stdout
@@ -130,6 +134,14 @@ def test_an_untouched_stub_gets_the_provided_code(scratch, line_end):
     assert "reply is provided" in printed and "the stub decide" in printed
     [saved] = Path(scratch).glob(".update/*/lab/x.c.yours")
     assert saved.read_bytes().decode() == before
+
+
+def test_of_several_makes_at_once_only_one_fits_a_file(scratch):
+    lay_updated_tree(scratch, OLD_STARTER.replace(*OWN_WORK))
+    at_once = "for i in 1 2 3 4 5 6 7 8; do sh grading/make/update-stubs & done; wait"
+    done = run("sh", "-c", at_once, cwd=scratch)
+    assert (done.stderr, done.stdout.count("reply is provided")) == ("", 1)
+    assert Path(scratch, "lab/x.c").read_text() == NEW_STARTER.replace(*OWN_WORK)
 
 
 def test_a_begun_stub_is_kept_and_named_last(scratch):
