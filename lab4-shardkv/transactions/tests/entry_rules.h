@@ -21,8 +21,9 @@ enum scenes_step {
     STEP_MOVES = 11,
 };
 
-// Forgets the previous groups. From now on, what the steps up to `step` ask for
-// is required. What later steps ask for is allowed, since they may be written.
+// Forgets the previous groups. From now on, the rules require the behavior of
+// the steps up to `step`. They also allow that of later steps, which a student
+// may have written already.
 void judged_groups_begin(int step);
 
 // Call this for each reply that is sent to a ticket. It stays borrowed until
