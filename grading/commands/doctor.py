@@ -22,6 +22,7 @@ import tempfile
 import textwrap
 from typing import Callable, NamedTuple
 
+from grading.commands import to_type
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import conditions, reference_check, runs, scheduler, trees
 from grading.grader.judging.checker import CHECKS
@@ -312,7 +313,6 @@ def try_guards() -> tuple[Sandbox, int]:
     if sandbox.falls_back:
         print(f"  {bubblewrap.FALLBACK}")
     if sandbox.why:
-        print(
-            textwrap.indent(f"limited because: {sandbox.why}\n{sandbox.advice}", "  ")
-        )
+        advice = to_type.with_program(sandbox.advice)
+        print(textwrap.indent(f"limited because: {sandbox.why}\n{advice}", "  "))
     return sandbox, missing

@@ -11,7 +11,7 @@ A Book has the deadline's grades, and `column` is always the value of --column.
 import functools
 import typing
 
-from grading.commands import next_step, remedies, report
+from grading.commands import next_step, remedies, report, to_type
 from grading.commands.similarity import export_for_similarity
 from grading.gradebook.exports import feedback, report_paths, report_zip
 from grading.gradebook.exports.github import export_github
@@ -148,7 +148,7 @@ def print_outcome(book: Book, format_name: str, column: str, paths: list[str]) -
     """Prints the exported files, the remarks on the class, and the remedies."""
     print_paths(paths)
     for line in remarks_after_export(book, format_name):
-        feedback.print_remark(line)
+        feedback.print_remark(to_type.with_program(line))
     remedies.print_remedies(book, format_name, column)
 
 

@@ -24,7 +24,7 @@ from grading.results import failure_pages as drawn
 from grading.grader.judging import judge
 from grading.support.storage import write_changed, write_whole
 from grading.gradebook.records import attempts, grading_dir
-from grading.commands import regrade
+from grading.commands import regrade, to_type
 from grading.results import declaration, results
 from grading.gradebook.reports import (
     changes, class_page as index, class_remarks, gradebook_csv, shown_grades,
@@ -89,6 +89,7 @@ def show_students(whole: Book, uids: set[str]) -> None:
         *shown_grades.take_new_facts(whole.directory, "students",
                                      class_remarks.facts_about_students(whole)),
         *class_remarks.warnings(whole)]
+    remarks = [to_type.with_program(remark) for remark in remarks]
     if rows or remarks:
         print(terminal_table.format_table(rows, remarks))
     # next_step.py asks for these formats.
