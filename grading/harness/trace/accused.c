@@ -302,6 +302,34 @@ static void mark_stopped_clients(const struct survey *s)
     }
 }
 
+// Returns whether the call's handler has begun before the other call was sent.
+static bool has_run_before(const struct call *call, const struct call *other)
+{
+    return call->send != NO_ITEM && call->ran != NO_ITEM &&
+           call->ran < other->send;
+}
+
+// A server that keeps refusing a peer is in a wrong state. The last such call
+// that it ran before may have caused that, above all if the call came late.
+static void mark_before_refusals(const struct survey *s,
+                                 const struct chain_link *link)
+{
+    const struct timeline *run = s->run;
+    if (link->beside || link->unanswered == link->count ||
+        !is_between_servers(s, link->first))
+        return;
+    const struct call *last = NULL;
+    for (size_t i = 0; i < run->call_count; i++) {
+        const struct call *call = &run->calls[i];
+        if (call->target == link->first->target &&
+            has_run_before(call, link->first) &&
+            relevance_method(s, call) == relevance_method(s, link->first) &&
+            (last == NULL || call->ran > last->ran))
+            last = call;
+    }
+    mark(last, NEED_EXPLAINS);
+}
+
 void accused_mark(const struct survey *s)
 {
     mark_operations(s);
@@ -311,6 +339,8 @@ void accused_mark(const struct survey *s)
     mark_method(s);
     if (s->run->has_waited)
         mark_stopped_clients(s);
+    for (size_t i = 0; i < s->run->link_count; i++)
+        mark_before_refusals(s, &s->run->links[i]);
     const struct focus *focus = &s->run->focus;
     for (size_t i = 0; i < focus->count && s->run->crash == NULL; i++)
         if (focus->all[i].kind == FOCUS_NODE ||

@@ -13,7 +13,8 @@
 //     a method       its best-ranked call
 //
 // A few more calls *explain* these, such as the forward of an accused write.
-// They are shown before any call that only has a good rank.
+// After a timeout, so does the last call that a server ran before it began to
+// refuse. They are shown before any call that only has a good rank.
 #ifndef GRADING_TRACE_ACCUSED_H
 #define GRADING_TRACE_ACCUSED_H
 

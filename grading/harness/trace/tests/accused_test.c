@@ -155,6 +155,21 @@ START_TEST(a_dead_clients_last_call_is_shown)
 }
 END_TEST
 
+// The first forward runs after the second, and then s2 refuses all others.
+START_TEST(the_call_before_refusals_is_shown)
+{
+    static const char late[] = "\x0a\x04late";
+    struct fixture *f = fixture_with_focus("waited 0 0 \n");
+    add_event_between(f, SERVER, TRACE_SEND, SERVER, BACKUP, 1, late);
+    add_noise(f);
+    add_call_between(f, SERVER, BACKUP, 2, "\x0a\x06second", "");
+    add_event_between(f, BACKUP, TRACE_RECEIVE, SERVER, BACKUP, 1, late);
+    for (uint64_t id = 3; id < FIRST_NOISE_ID; id++)
+        add_call_between(f, SERVER, BACKUP, id, "\x0a\x05third", "\x08\x01");
+    expect_parts(fixture_text(f, account_print), "\"late\"");
+}
+END_TEST
+
 START_TEST(nodes_that_called_a_stub_are_named)
 {
     struct fixture *f = fixture_new();
@@ -182,6 +197,8 @@ int main(int argc, char **argv)
          0},
         {"grading", "after a timeout, a dead client's last call is shown",
          a_dead_clients_last_call_is_shown, 0},
+        {"grading", "the call that a server ran before its refusals is shown",
+         the_call_before_refusals_is_shown, 0},
         {"grading", "nodes that have called a stub are named",
          nodes_that_called_a_stub_are_named, 0},
     };
