@@ -277,10 +277,14 @@ static void operations_run_once_in_one_order(void *arg)
     const struct replica *replied_at[THREADS * EACH] = {NULL};
     for (size_t i = 0; i < THREADS; i++)
         for (size_t k = 0; k < EACH; k++) {
-            expect_lt(workers[i].numbers[k], THREADS * EACH,
-                      "the reply of rsm_submit, which counts the operations "
-                      "applied before it,");
             uint64_t number = workers[i].numbers[k];
+            if (number >= THREADS * EACH)
+                ck_abort_msg("rsm_submit at %s replies that %" PRIu64
+                             " operations were applied before its own, but "
+                             "only %d were submitted; has a batch entered the "
+                             "log twice, or was a slot applied twice?%s",
+                             node_name(workers[i].at->node), number,
+                             THREADS * EACH, states());
             if (replied_at[number] != NULL)
                 ck_abort_msg(
                     "two calls of rsm_submit, at %s and at %s, both reply that "
