@@ -6,7 +6,7 @@ from pathlib import Path
 
 from grading.grader.intake.lab_releases import TOP, Lab
 from grading.grader.judging import judge
-from grading.results import declaration, failure_pages
+from grading.results import declaration, failure_pages, stubs
 from grading.results.results import (
     Intake,
     Omission,
@@ -118,6 +118,10 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
     runs = graded.runs
     intake = declaration.values_of(handed_in, Intake)
     intake.update(ignored=sorted(ignored), notes=handed_in.notes + graded.checked.notes)
+    code = {
+        path: data.decode(errors="surrogateescape")
+        for path, data in sorted(handed_in.files.items())
+    }
     return Result(
         **intake,
         taken=sorted(handed_in.files),
@@ -128,6 +132,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         steps=section_steps(lab.name, lab.root),
         test_steps=steps_of_tests(lab, graded),
         stub_steps=lab.stub_steps,
+        untouched_stubs=stubs.untouched(code.values()),
         release=lab.release,
         version=lab.course_version,
         safety_cap=lab.safety_cap,
@@ -135,10 +140,7 @@ def of_graded(lab: Lab, graded: judge.Graded) -> Result:
         wrong_answers=wrong_answers_of(graded),
         check_failures=graded.checked.failures,
         parts=parts_graded(lab, graded),
-        code={
-            path: data.decode(errors="surrogateescape")
-            for path, data in sorted(handed_in.files.items())
-        },
+        code=code,
         tests=[
             Test(
                 t.suite, t.name, t.part, t.points, t.kind, t.claim, t.section, t.hidden

@@ -9,6 +9,7 @@ import re
 import textwrap
 from typing import Any
 
+from grading.results import stubs
 from grading.support import findings
 from grading.support.findings import Step
 
@@ -37,9 +38,6 @@ MEMORY_ERROR = "a memory error in "
 SANITIZER_REPORT = re.compile(r"(?s) *==\d+==ERROR: .*?(==ABORTING|(?=\s*again  )|\Z)")
 AGAIN = re.compile(r"(?m)^ *again  (.*)")
 NOTE = ' the test "{}", whose own runs have passed'
-STUB = re.compile(
-    r'Your code here \(step (\d+)\)\.\r?\n.*\b(?:not_implemented|not_yet)\("([^"]*)"'
-)
 
 
 def twin_title(title: str) -> str:
@@ -93,12 +91,6 @@ def caps(result: Row) -> list[Row]:
     ]
 
 
-def stub_steps(result: Row) -> dict[str, int]:
-    """A stub that the student has not touched still has the handout's comment."""
-    sources = result.get("code", {}).values()
-    return {stub: int(step) for text in sources for step, stub in STUB.findall(text)}
-
-
 def converted(result: Row) -> Row:
     """Returns a stored result as this grader would have stored it."""
     paid = deductions(result)
@@ -111,5 +103,5 @@ def converted(result: Row) -> Row:
     return result | {
         "check_failures": paid + others,
         "notes": notes,
-        "stub_steps": stub_steps(result),
+        "stub_steps": stubs.untouched(result.get("code", {}).values()),
     }

@@ -208,6 +208,8 @@ class Result(Intake):
     test_steps: dict[str, int] = dataclasses.field(default_factory=dict)
     # The step in which students write each function, by a text such as "2b clerk_run".
     stub_steps: dict[str, int] = dataclasses.field(default_factory=dict)
+    # The same, for the stubs that are still as they were handed out: see stubs.py.
+    untouched_stubs: dict[str, int] = dataclasses.field(default_factory=dict)
     # A test that has lost its points in its own published seeds has an ordinary failed
     # run instead.
     check_failures: list[CheckFailure] = dataclasses.field(default_factory=list)

@@ -13,6 +13,7 @@ this for readers: the payer has passed, and the finding has the deduction.
 One data race fails many runs, and they all belong to one finding.
 """
 import dataclasses
+import posixpath
 import re
 from typing import NamedTuple
 
@@ -55,6 +56,7 @@ class Finding:
 
     runs: list[CheckFailure]  # the first one is shown in full
     places: list[list[str]]  # of each run, such as "lab2-pbservice/forward.c:111"
+    callers: dict[str, str]  # by a place of the first run: see callers_of()
     deductions: list[Deduction] = dataclasses.field(default_factory=list)
     capped_parts: list[str] = dataclasses.field(default_factory=list)
 
@@ -94,9 +96,14 @@ class Finding:
         if error := SANITIZER_ERROR.search(self.first.output):
             title += f" ({error[1]})"
         if self.places[0]:
-            names = (place.rpartition("/")[2] for place in self.places[0])
-            title += f" at {' and '.join(names)}"
+            title += f" at {' and '.join(map(self._describe, self.places[0]))}"
         return title
+
+    def _describe(self, place: str) -> str:
+        name = posixpath.basename(place)
+        if place not in self.callers:
+            return name
+        return f"{name} (called from {posixpath.basename(self.callers[place])})"
 
     @property
     def price(self) -> str:
@@ -184,6 +191,19 @@ def places_of(result: Result, failure: CheckFailure) -> list[str]:
     return list(dict.fromkeys(filter(None, places)))
 
 
+def callers_of(result: Result, failure: CheckFailure) -> dict[str, str]:
+    """Maps each place of a race or a deadlock to its caller in another of the student's
+    files. A core has no locks, so the mistake is usually in that caller."""
+    if failure.finding not in (findings.DATA_RACE, findings.DEADLOCK):
+        return {}
+    callers = {}
+    for stack in failure.message.split(NEXT_THREAD):
+        own = [at for at in POSITION.finditer(stack) if at[1] in result.taken]
+        if elsewhere := [at[0] for at in own if at[1] != own[0][1]]:
+            callers[own[0][0]] = elsewhere[0]
+    return callers
+
+
 def is_capping(result: Result, failure: CheckFailure) -> bool:
     return failure.caps and result.wrong_answer_cap != NO_CAP
 
@@ -248,7 +268,7 @@ def findings_of(result: Result, score: Score) -> list[Finding]:
         same = (known for known in all_findings if known.includes(failure, places))
         finding = next(same, None)
         if finding is None:
-            finding = Finding([], [])
+            finding = Finding([], [], callers_of(result, failure))
             all_findings.append(finding)
         finding.runs.append(failure)
         finding.places.append(places)

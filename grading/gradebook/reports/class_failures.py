@@ -12,7 +12,7 @@ import collections
 import re
 import typing
 
-from grading.gradebook.reports import outcomes
+from grading.gradebook.reports import missing_code, outcomes
 from grading.gradebook.reports.check_findings import Observed
 from grading.gradebook.reports.markup import capitalize, escaped, progress_bar
 from grading.gradebook.reports.report_links import report_links
@@ -26,7 +26,7 @@ MESSAGE_MAX = 200  # characters of a failure message that are compared
 class PassRate(typing.NamedTuple):
     """How many submissions passed a test."""
 
-    test: Test
+    label: str  # of the test
     place: str  # in the assignment
     passed: int
     judged: int  # the submissions that either passed or failed it
@@ -37,10 +37,21 @@ class PassRate(typing.NamedTuple):
         return self.passed / self.judged if self.judged else 1
 
 
+def labels_of(results: list[Result]) -> dict[str, str]:
+    """Maps each test's title to its name, or to the whole title if a test of another
+    suite has the same name."""
+    names = {test.title: test.name for result in results for test in result.tests}
+    counts = collections.Counter(names.values())
+    return {
+        title: name if counts[name] == 1 else title for title, name in names.items()
+    }
+
+
 def pass_rates(results: list[Result]) -> list[PassRate]:
     """Returns the pass rate of each test, in the order of the assignment."""
-    tests = {
-        test.title: (test, outcomes.place_of(result, test))
+    labels = labels_of(results)
+    places = {
+        test.title: outcomes.place_of(result, test)
         for result in results
         for test in outcomes.in_order(result)
     }
@@ -50,16 +61,16 @@ def pass_rates(results: list[Result]) -> list[PassRate]:
         for title, outcome in result.outcomes.items()
     )
     rates = []
-    for title, (test, place) in tests.items():
+    for title, place in places.items():
         passed, failed = counts[title, "pass"], counts[title, "fail"]
-        rates.append(PassRate(test, place, passed, judged=passed + failed))
+        rates.append(PassRate(labels[title], place, passed, judged=passed + failed))
     return rates
 
 
 def pass_rate_row(rate: PassRate) -> str:
     """Renders a test's row. In a sortable table, a cell is sorted by its data-key."""
     passed, judged = rate.passed, rate.judged
-    place, test_name = escaped(rate.place), escaped(rate.test.name)
+    place, test_name = escaped(rate.place), escaped(rate.label)
     sort_key = f'data-key="{rate.share:.3f}"'
     return (
         f'<tr><td data-key="{test_name}">{test_name}</td>'
@@ -132,18 +143,21 @@ def failure_message(result: Result, test: Test) -> str:
         return ""
     if result.outcomes[test.title].word != "fail":
         return ""
+    if missing_code.untouched_stub(result, test):
+        return ""
     return run["message"]
 
 
 def render_similar_failures(results: list[Result]) -> list[str]:
     """Renders the groups of submissions that fail a test with the same message, largest
     first. Such a group suggests a common mistake or a common source."""
-    groups = collections.defaultdict(list)  # by a test's name and its message
+    labels = labels_of(results)
+    groups = collections.defaultdict(list)  # by a test's label and its message
     for result in results:
         for test in result.tests:
             message = failure_message(result, test)
             if message:
-                groups[test.name, without_numbers(message)].append(result)
+                groups[labels[test.title], without_numbers(message)].append(result)
     shared = [failure for failure, group in groups.items() if len(group) > 1]
     if not shared:
         return []

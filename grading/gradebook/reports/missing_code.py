@@ -44,3 +44,13 @@ def stubs_of(result: Result, tests: list[Test]) -> list[Stub]:
     # Parts are solved in the order of their names.
     stubs.sort(key=lambda stub: (stub.part, not stub.step, stub.step, stub.rank))
     return stubs
+
+
+def untouched_stub(result: Result, test: Test) -> Stub | None:
+    """Returns a stub of the step whose command runs a test, if one is left. A failure
+    of that test then says little about the code that is written."""
+    for text, step in result.untouched_stubs.items():
+        if step == result.test_steps.get(test.title):
+            part, _, function = text.partition(" ")
+            return Stub(function, part, step, rank="")
+    return None

@@ -292,7 +292,7 @@ def price_sentences(finding: Finding) -> str:
 def finding_card(observed: Observed, finding: Finding) -> str:
     """Renders the card for a finding of the checks. It is open if it has a price."""
     first, others = finding.first, len(finding.runs) - 1
-    found_in = f"Part {escaped(first.part)}, found in “{escaped(first.test)}”"
+    found_in = f"Found in “{escaped(first.test)}” (part {escaped(first.part)})"
     if others:
         found_in += f" and in {plural(others, 'other run')}"
     body = f'<p class="dim">{found_in}</p>'

@@ -93,6 +93,15 @@ def stubs_phrase(result: Result, tests: list[Test]) -> str:
     return list_phrase("step", steps, [stub.part for stub in stubs])
 
 
+def unfinished_step(result: Result, failed: list[Test]) -> Stub | None:
+    """Returns an untouched stub of the first step whose command fails, or None."""
+    in_steps = [test for test in failed if test.title in result.test_steps]
+    if not in_steps:
+        return None
+    first = min(in_steps, key=lambda test: result.test_steps[test.title])
+    return missing_code.untouched_stub(result, first)
+
+
 def describe_loss(result: Result, state: State, tests: list[Test]) -> str:
     """Renders why these tests, which all have this state, have lost points."""
     where = stubs_phrase if state is State.UNWRITTEN else sections_phrase
@@ -100,6 +109,8 @@ def describe_loss(result: Result, state: State, tests: list[Test]) -> str:
     causes = {result.outcomes[test.title].why for test in tests}
     if len(causes) == 1 and "" not in causes:
         text += f": {escaped(causes.pop())}"
+    elif state is State.FAILED and (stub := unfinished_step(result, tests)):
+        text += f"; the code of {stub.place} is not finished"
     return text
 
 
@@ -246,6 +257,16 @@ def advice_on_missing_code(result: Result, stub: Stub, is_first: bool) -> str:
     return with_command(f"{text} This command tests the step:", command)
 
 
+def first_stub(result: Result, stopped: list[Test], failed: list[Test]) -> Stub | None:
+    """Returns the stub to write next. One that has stopped a test is preferred to an
+    untouched one of the same step."""
+    reached = next(iter(missing_code.stubs_of(result, stopped)), None)
+    untouched = unfinished_step(result, failed)
+    if reached and untouched and reached.step <= untouched.step:
+        return reached
+    return untouched or reached
+
+
 def advice_on_tests(result: Result) -> Iterator[str]:
     """Yields the advice on failed tests and on missing code, in the order of the work.
     Not all missing code has a stub, so a test of a later step may simply fail."""
@@ -253,7 +274,7 @@ def advice_on_tests(result: Result) -> Iterator[str]:
     explained = outcomes.failures_to_explain(result)
     failed = [test for test in explained if states[test.title] is State.FAILED]
     unwritten = [test for test in result.tests if states[test.title] is State.UNWRITTEN]
-    stub = next(iter(missing_code.stubs_of(result, unwritten)), None)
+    stub = first_stub(result, unwritten, failed)
     # Prefer a test that is not hidden, since the student can run it.
     test = min(failed, key=lambda test: test.hidden, default=None)
     if stub and test and 0 < stub.step <= result.test_steps.get(test.title, 0):

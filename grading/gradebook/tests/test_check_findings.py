@@ -8,11 +8,16 @@ import re
 import pytest
 
 from grading.gradebook.exports import feedback, github, gradescope, junit
-from grading.gradebook.reports import check_findings, class_page, student_page
+from grading.gradebook.reports import (
+    check_findings,
+    class_failures,
+    class_page,
+    student_page,
+)
 from grading.gradebook.scoring import points
 from grading.gradebook.tests import export_validators
 from grading.grader import recording
-from grading.grader.intake.lab_releases import Lab
+from grading.grader.intake.lab_releases import Lab, named_lab
 from grading.grader.judging import runs
 from grading.grader.tests.builders import a_book, a_graded, a_result, override
 from grading.results import hidden_tests, results
@@ -192,6 +197,13 @@ def test_races_at_other_places_are_other_findings():
     ]
 
 
+def test_a_race_in_a_core_names_the_caller():
+    message = RACE.message.replace("(forward)", "(get) from lab2-kv/c.c:7 (serve)")
+    result = passing(check_failures=[dataclasses.replace(RACE, message=message)])
+    title = "a data race at a.c:45 and b.c:111 (called from c.c:7)"
+    assert summaries(result) == [f"{title}; this costs no points"]
+
+
 def test_a_race_that_two_parts_pay_for_is_one_finding():
     result = paying_for(RACE, dataclasses.replace(RACE, part="2a", payer=LARGE.title))
     result.tests[0].part = "2a"
@@ -258,6 +270,13 @@ def test_rules_have_the_names_and_the_order_of_the_assignment(place):
         "Limits",
         "Backups",
     ]
+
+
+def test_the_overview_tells_tests_of_the_same_name_apart():
+    result = passing()
+    result.tests.append(dataclasses.replace(LARGE, suite="core"))
+    labels = [rate.label for rate in class_failures.pass_rates([result])]
+    assert sorted(labels) == ["core: a Put is kept", "kv: a Put is kept", PAYER.name]
 
 
 def test_the_advice_on_a_failed_test_has_its_command(place):
@@ -410,6 +429,34 @@ def test_a_step_without_stubs_is_named_by_its_failed_tests(place):
     advice = section(report_of(place, result), "advice")
     assert "Step 7 is the first" in advice and LARGE.name in advice
     assert "the rule “Backups” (step 4)" in advice
+
+
+def test_an_untouched_stub_explains_the_failures_of_its_step(place):
+    result = passing(test_steps={LARGE.title: 7, PAYER.title: 8})
+    fail(fail(result, LARGE, message="wrong"), PAYER, message="wrong")
+    result.untouched_stubs = {"2b later": 8, "2b forward": 7}
+    page = report_of(place, result)
+    advice = section(page, "advice")
+    assert "starting with step 7. Its function forward is not" in advice
+    assert "the code of step 7 is not finished" in section(page, "why")
+    assert class_failures.render_similar_failures([result, result]) == []
+
+    # A stub of a finished step may be dead code, and a later one explains nothing.
+    result.untouched_stubs = {"2b earlier": 6, "2b later": 8}
+    page = report_of(place, result)
+    assert "Step 7 is the first" in section(page, "advice")
+    assert "not finished" not in section(page, "why")
+    assert class_failures.render_similar_failures([result, result]) != []
+
+
+@pytest.mark.parametrize("name", ["1", "2", "3", "3-raft", "4", "4-transactions", "5"])
+def test_a_result_has_the_untouched_stubs(name):
+    lab = named_lab(name)
+    graded = a_graded("ann", lab=lab)
+    graded.submission.files = lab.owned
+    assert recording.of_graded(lab, graded).untouched_stubs == lab.stub_steps != {}
+    graded.submission.files = lab.solved
+    assert recording.of_graded(lab, graded).untouched_stubs == {}
 
 
 def test_a_result_has_the_step_whose_command_runs_each_test():
