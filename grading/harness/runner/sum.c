@@ -126,6 +126,26 @@ static void print_to_do_and_costs(FILE *out, const struct run *run, bool brief)
                 run->built[i].message);
 }
 
+// A memory error in a unit test has no price, since grading checks only the
+// simulated tests. But that error ends the part's memory check, and these tests
+// are likely to have it too.
+static void print_unpriced_finding(FILE *out, const struct run *run)
+{
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct test *entry = run->tests[i];
+        if (entry->found_in == NULL || entry->failed == 0)
+            continue;
+        struct points p = points_of_part(run, entry->about.part);
+        if (p.of > 0 && p.got == p.of) {
+            fprintf(out,
+                    "%*s`make points` may give less, since a check of part %s "
+                    "has failed\n",
+                    LABEL_COLUMNS, "", entry->about.part);
+            return;
+        }
+    }
+}
+
 bool sum_parts(FILE *out, const struct run *run, bool brief)
 {
     print_to_do_and_costs(out, run, brief);
@@ -145,6 +165,7 @@ bool sum_parts(FILE *out, const struct run *run, bool brief)
     }
     if (parts > 1)
         print_points(out, "all", all);
+    print_unpriced_finding(out, run);
     if (parts > 0 && all_are_simulated(run))
         fprintf(out, "%*sof simulated tests only; most points need processes\n",
                 LABEL_COLUMNS, "");
@@ -181,6 +202,7 @@ void sum_below_failure(FILE *out, const struct run *run)
     if (parts > 0)
         fprintf(out, "%s%s\n", is_final ? "" : "; not final",
                 all_are_simulated(run) ? "; simulated tests only" : "");
+    print_unpriced_finding(out, run);
     if (parts > 0 && is_failure_unpriced(run))
         fprintf(out,
                 "%*sthis test earns no points, but `make points` may "

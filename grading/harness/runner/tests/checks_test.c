@@ -119,6 +119,20 @@ START_TEST(full_points_below_a_failure_are_explained)
 }
 END_TEST
 
+// Grading does not look for memory errors in unit tests.
+START_TEST(full_points_beside_a_memory_error_are_in_doubt)
+{
+    static const char doubt[] = "may give less, since a check of part a";
+    fake_lab_expect("MISUSES='checked core: one' " RUN_WITH_CHECKS, 1);
+    assert_said(read_file("output"), "points  a      11 of 11\n");
+    assert_said(read_file("output"), doubt);
+    expect_on_terminal("MISUSES='checked core: one' " RUN_WITH_CHECKS, 1);
+    assert_said(terminal_output(), doubt);
+    fake_lab_expect("MISUSES='checked nodes sim: script' " RUN_WITH_CHECKS, 1);
+    assert_not_said(read_file("output"), doubt);
+}
+END_TEST
+
 START_TEST(a_deduction_says_what_was_observed)
 {
     fake_lab_expect("FAILS='core: one' \"$RUN\" --points ./checked " PROGRAMS,
@@ -309,6 +323,8 @@ int main(int argc, char **argv)
          a_long_name_keeps_its_part_and_label, 0},
         {"runner", "full points below a failure are explained",
          full_points_below_a_failure_are_explained, 0},
+        {"runner", "full points beside a memory error are in doubt",
+         full_points_beside_a_memory_error_are_in_doubt, 0},
         {"runner", "a deduction says what was observed",
          a_deduction_says_what_was_observed, 0},
         {"runner", "a leak is shown, but fails nothing", a_leak_is_a_warning,
