@@ -134,6 +134,19 @@ static void add_reports(const struct worker *workers, unsigned count,
 
 // --- The violation ----------------------------------------------------------
 
+// A worker makes many runs, so it needs more memory than a run alone does.
+static void describe_unrepeatable(struct search_result *result)
+{
+    struct rlimit memory;
+    char remedy[64] = "is the machine short of memory?";
+    if (getrlimit(RLIMIT_AS, &memory) == 0 && memory.rlim_cur != RLIM_INFINITY)
+        snprintf(remedy, sizeof remedy, "try without `ulimit -v %llu`",
+                 (unsigned long long)memory.rlim_cur / 1024);
+    snprintf(result->message, sizeof result->message,
+             "no verdict: a run has failed in the search, but passes alone; %s",
+             remedy);
+}
+
 // Fills in the violation's message and its kind of failure (`finding`). The
 // workers learn only whether a run has passed, so this repeats the failing run
 // in a process of its own.
@@ -141,11 +154,11 @@ static void describe_violation(struct seeds *s, struct search_result *result)
 {
     struct trial trial;
     search_run_once(s, result->faults, result->fault_count, &trial);
-    const char *message = trial.verdict == VERDICT_PASS
-                              ? "it has failed, and passes when it runs alone"
-                              : trial.message;
-    snprintf(result->message, sizeof result->message, "%.*s",
-             (int)strcspn(message, "\n"), message);
+    if (trial.verdict == VERDICT_PASS)
+        describe_unrepeatable(result);
+    else
+        snprintf(result->message, sizeof result->message, "%.*s",
+                 (int)strcspn(trial.message, "\n"), trial.message);
     result->finding =
         trial.finding == FINDING_PASSED ? FINDING_UNREPEATABLE : trial.finding;
     if (trial.to_do != NULL) // it has reached an unwritten function

@@ -55,7 +55,8 @@ static void print_fault(FILE *out, const struct plan_event *fault)
 
 static void print_violation(FILE *out, const struct search_result *result)
 {
-    if (result->to_do[0] != '\0') { // it called an unimplemented function
+    // Unwritten code and a fault of the machine violate nothing.
+    if (result->to_do[0] != '\0' || result->finding == FINDING_UNREPEATABLE) {
         fputs(result->message, out);
         return;
     }

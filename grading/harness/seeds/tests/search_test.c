@@ -175,6 +175,17 @@ START_TEST(a_search_writes_its_verdicts_for_scripts)
 }
 END_TEST
 
+START_TEST(an_unrepeatable_failure_is_no_violation)
+{
+    static const struct search_result result = {.violated = true,
+                                                .finding = FINDING_UNREPEATABLE,
+                                                .message = "no verdict"};
+    char verdict[SEARCH_TEXT_MAX];
+    ck_assert(!search_verdict(&result, 1, NULL, verdict));
+    ck_assert_str_eq(verdict, "no verdict");
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     // sim() makes bin/sim start this very program, with VICTIMS set.
@@ -191,6 +202,8 @@ int main(int argc, char **argv)
          a_search_tries_each_place_once, 60},
         {"search", "a violation has the fewest possible faults",
          a_search_finds_the_fewest_faults, 60},
+        {"search", "a failure that passes alone is not called a violation",
+         an_unrepeatable_failure_is_no_violation, 0},
         {"sim", "the sim command searches scenarios", sim_searches_scenarios,
          60},
         {"sim", "a search writes its verdicts for scripts",
