@@ -202,6 +202,13 @@ def test_leaks_are_said_to_be_unchecked_without_ptrace(machine, words):
     assert "does not work under ptrace" in said
 
 
+def test_a_compiler_that_builds_nothing_is_not_said_to_lack_a_sanitizer(machine):
+    trial = "grading/make/try-sanitizer", machine.place, "gcc", "-fsanitize=address"
+    assert run("prlimit", "--fsize=1000", *trial).returncode == 1
+    note = (machine.place / "no-memory-check").read_text()
+    assert "full?" in note and "install" not in note
+
+
 def test_a_sanitizer_that_does_not_guard_the_heap_is_noticed(machine):
     """A library in /etc/ld.so.preload cannot be left out, as one in LD_PRELOAD is."""
     done = run(
