@@ -113,7 +113,10 @@ class Finding:
             amount = points.total_of([cost.points for cost in self.deductions])
             unit = "point" if amount == 1 else "points"
             phrases.append(f"costs {format_number(amount, '?')} {unit}")
-        return ", and ".join(phrases) or "costs no points"
+        if phrases:
+            return ", and ".join(phrases)
+        # A defect is free only while its part has lost points for another reason.
+        return "costs no extra points" if self.is_defect else "costs no points"
 
     @property
     def summary(self) -> str:

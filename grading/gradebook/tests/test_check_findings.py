@@ -193,7 +193,7 @@ def test_races_at_other_places_are_other_findings():
     other = dataclasses.replace(RACE, message=RACE_MESSAGE.format("c", "d"), again="x")
     assert summaries(paying_for(RACE, other)) == [
         "a data race at a.c:45 and b.c:111; this costs 0.25 points",
-        "a data race at c.c:45 and d.c:111; this costs no points",
+        "a data race at c.c:45 and d.c:111; this costs no extra points",
     ]
 
 
@@ -201,7 +201,7 @@ def test_a_race_in_a_core_names_the_caller():
     message = RACE.message.replace("(forward)", "(get) from lab2-kv/c.c:7 (serve)")
     result = passing(check_failures=[dataclasses.replace(RACE, message=message)])
     title = "a data race at a.c:45 and b.c:111 (called from c.c:7)"
-    assert summaries(result) == [f"{title}; this costs no points"]
+    assert summaries(result) == [f"{title}; this costs no extra points"]
 
 
 def test_a_race_that_two_parts_pay_for_is_one_finding():
@@ -357,7 +357,7 @@ def test_free_failures_and_caps_of_an_earlier_release_are_findings():
     )
     assert summaries(result) == [
         f"the simulated test “two servers” failed: {SEARCH.why}; this caps part 2b",
-        "a data race at a.c:45 and b.c:111; this costs no points",
+        "a data race at a.c:45 and b.c:111; this costs no extra points",
     ]
 
 

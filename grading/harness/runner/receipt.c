@@ -117,9 +117,10 @@ static void print_if_unpenalized(const struct run *run, const struct test *test)
             return;
     }
     print_title("failed", test);
-    printf("    %s\n", test_is_graded(test)
-                           ? "it passed when repeated, so nothing is deducted"
-                           : "nothing is deducted for this failure");
+    printf("    %s; %s\n", finding_text(test->priced),
+           test_is_graded(test)
+               ? "it passed when repeated, so nothing is deducted"
+               : "no extra points are deducted");
     print_command(run, test);
 }
 
