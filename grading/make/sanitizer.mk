@@ -4,10 +4,17 @@
 # sanitizer, `make test` and `make points` do all else, and run-tests prints that file.
 # A variant such as asan has nothing else to do, and stops.
 
-# The first option admits the libraries of /etc/ld.so.preload. With the second, clang
-# finds source lines without llvm-symbolizer. runner/checks.c sets both too.
-PORTABLE_OPTIONS := verify_asan_link_order=0:allow_addr2line=1
+# This admits the libraries of /etc/ld.so.preload. runner/checks.c sets it too.
+PORTABLE_OPTIONS := verify_asan_link_order=0
 TRY_SANITIZER     = grading/make/try-sanitizer $(@D) $(CC) $(SANITIZERS) $(FIXED_ADDRESS)
+
+# clang's sanitizer needs a program that finds source lines. Debian's build knows only
+# the path of llvm-symbolizer, so it must be told of a substitute.
+ifeq ($(findstring clang,$(CC)),clang)
+ifeq ($(ASAN_SYMBOLIZER_PATH)$(shell command -v llvm-symbolizer),)
+export ASAN_SYMBOLIZER_PATH := $(shell command -v addr2line)
+endif
+endif
 
 # --- The memory check, whose runs ignore the user's settings ---
 

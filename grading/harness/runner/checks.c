@@ -93,14 +93,12 @@ static const char *stack_options(const struct job *job)
 
 // Sets the sanitizer options of `make test`, which finds more than grading
 // does: undefined behavior, use after return, and with `finds_leaks`, leaks.
-// With clang, addr2line stands in if llvm-symbolizer is not installed.
 static void set_memory_options(struct job *job, bool finds_leaks)
 {
     clear_users_settings(job);
     job_set(job, xasprintf(COMMON_OPTIONS "detect_stack_use_after_return=1:"
                                           "max_uar_stack_size_log=16:"
                                           "leak_check_at_exit=0:"
-                                          "allow_addr2line=1:"
                                           "detect_leaks=%d:%s",
                            finds_leaks, stack_options(job)));
     job_set(job, xstrdup("UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1"));

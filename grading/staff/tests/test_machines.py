@@ -132,6 +132,15 @@ def test_clang_names_the_line_in_a_node(machine):
     machine.expect_overflow_found("test", "CC=clang", *IN_A_NODE)
 
 
+@pytest.mark.long
+def test_clang_names_the_line_without_llvm_symbolizer(machine):
+    symbolizer = os.path.realpath(shutil.which("llvm-symbolizer"))
+    hiding = "--ro-bind", os.devnull, symbolizer
+    machine.prefix = "bwrap", "--dev-bind", "/", "/", *hiding
+    machine.expect_overflow_found(*STEP, "CC=clang")
+    machine.expect_overflow_found("test", "CC=clang", *IN_A_NODE)
+
+
 def test_the_users_options_hide_no_leak(machine):
     machine.environment = dict.fromkeys(
         ["ASAN_OPTIONS", "LSAN_OPTIONS"], "detect_leaks=0"
