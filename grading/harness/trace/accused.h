@@ -27,8 +27,8 @@ void accused_mark(const struct survey *s);
 bool accused_is_other_slot(const struct timeline *run, const struct call *call);
 
 // Counts the calls about the accused slot, since a call that is missing has no
-// line of its own: "all calls about instance 4: 2 Prepare, 2 Accept". Returns
-// NULL if no slot is accused. The caller frees the text.
+// line of its own: "all recorded calls about instance 4: 2 Prepare, 2 Accept".
+// Returns NULL if no slot is accused. The caller frees the text.
 char *accused_count_calls(const struct timeline *run);
 
 #endif
