@@ -16,6 +16,8 @@
 # exit status is 1 if nothing was counted, or if all tests have run (no LAB, PART
 # or T) and a group is below its limit in `limits`; otherwise it is STATUS.
 #
+# The race check does not count either, since only the debug build can run it.
+#
 # In a handout, the student's files come first in the output and in unreached.txt.
 # html/index.html has only them, and html/all/index.html has all files.
 set -eu
@@ -59,7 +61,8 @@ count() {
     set -- "$PWD/common/*" "$PWD/grading/*" "$PWD/lab*"
     [ -z "$lab" ] || set -- "$PWD/lab$lab-*"
     with_branches lcov --remove "$folder/all.info" "$PWD/*/tests/*" \
-        "$PWD/grading/harness/coverage/*" --output-file "$folder/tested.info" >/dev/null
+        "$PWD/grading/harness/coverage/*" "$PWD/common/runtime/sim/race/*" \
+        --output-file "$folder/tested.info" >/dev/null
     with_branches lcov --extract "$folder/tested.info" "$@" \
         --output-file "$folder/lines.info" >/dev/null
 }
