@@ -236,7 +236,7 @@ static const struct graded_test tests[] = {
         "3a", "1.7", 1, GRADED_SAFETY, "no schedule decides two values",
         sequence_test,
         "Whatever is lost, late or out of order, one value is decided.",
-        .load = true, .has_sequences = true, .limit_s = SEQUENCE_LIMIT_S,
+        .load = true, .has_sequences = true,
         .arg = &(struct sequence_plan){&paxos_schedules, .step = 2,
                                        .long_count = 20000, .long_size = 16}),
 };

@@ -21,6 +21,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
@@ -37,6 +38,7 @@ enum {
     TOOL_SHARE = 10,   // under a tool, one in so many long sequences runs
     OWN_SEQUENCES = 5, // the test plays so many itself if none fails
     SHRINK_S = 2,      // of processor time, for all tries that shrink
+    RENEWAL_S = 1,     // from one renewal of the time limit to the next
 };
 
 // While shrinking, a move that takes this long counts as an endless loop.
@@ -52,6 +54,7 @@ struct exploration {
     struct sequence played;
     uint64_t passed;    // how many generated sequences have passed
     bool has_tried_all; // it has come to the end of its work
+    bool is_too_slow;   // it has used up SEQUENCE_LIMIT_S
     unsigned edit;      // the number of the edit of `best` that it plays
 };
 
@@ -67,16 +70,44 @@ static void limit_moves(double seconds)
 
 // --- Tries -------------------------------------------------------------------
 
+// A call that blocks must end the test as soon as any other unit test. But a
+// slow design needs more time than that for all sequences together.
+struct allowance {
+    double renew_at_s; // on the monotonic clock
+    double until_s;    // on that clock, less the time waited for a processor
+};
+
+static struct allowance allowance_begin(void)
+{
+    double now_s = limit_clock_s(CLOCK_MONOTONIC);
+    double extra_s = scaled(SEQUENCE_LIMIT_S - UNIT_LIMIT_S);
+    return (struct allowance){now_s, now_s - limit_waited_s() + extra_s};
+}
+
+// Counts a sequence that has passed, and renews the time limit now and then.
+static void count_pass(struct exploration *e, struct allowance *allowance)
+{
+    e->passed++;
+    double now_s = limit_clock_s(CLOCK_MONOTONIC);
+    if (now_s < allowance->renew_at_s)
+        return;
+    allowance->renew_at_s = now_s + scaled(RENEWAL_S);
+    e->is_too_slow = now_s - limit_waited_s() > allowance->until_s;
+    if (!e->is_too_slow)
+        limit_restart();
+}
+
 static void play_all(struct exploration *e)
 {
     const struct sequence_plan *plan = &e->plan;
+    struct allowance allowance = allowance_begin();
     limit_moves(RULE_NODE_S);
     e->passed = e->played.size = 0;
     while (sequence_play_next(plan, plan->short_size, &e->played))
-        e->passed++;
+        count_pass(e, &allowance);
     for (uint64_t number = 1; number <= plan->long_count; number++) {
         sequence_play_random(plan, number, &e->played);
-        e->passed++;
+        count_pass(e, &allowance);
     }
     e->played.size = 0; // no sequence is to blame for the totals
     unit_scenario_mute();
@@ -109,7 +140,8 @@ static void try_edits(void *exploration)
 // --- The explorer ------------------------------------------------------------
 
 // Goes through the edits once, and returns whether the best sequence has
-// changed. It must keep its finding, since that decides the price.
+// changed. It must keep its finding, since that decides the price. An edit that
+// blocks takes a whole time limit, so it ends the shrinking.
 static bool shrink_once(struct exploration *e, double until_s)
 {
     bool has_shrunk = false;
@@ -119,6 +151,8 @@ static bool shrink_once(struct exploration *e, double until_s)
         enum finding finding = trial_try(try_edits, e);
         if (e->has_tried_all || finding_whose(finding) == WHOSE_MACHINE)
             return has_shrunk;
+        if (finding == FINDING_UNFINISHED)
+            return false;
         if (finding == e->finding &&
             sequence_is_simpler(&e->played, &e->best)) {
             sequence_copy(&e->best, &e->played);
@@ -194,16 +228,14 @@ static struct exploration *exploration_new(const struct sequence_plan *plan)
     return e;
 }
 
-static _Noreturn void fail_as_unfinished(const struct exploration *e)
+static _Noreturn void fail_as_too_slow(const struct exploration *e)
 {
     trial_declare(FINDING_UNFINISHED);
     trial_cause(CAUSE_OTHER);
-    unit_fail_at(
-        __FILE__, 0,
-        xasprintf(
-            "the time limit was reached after %" PRIu64
-            " sequences of calls: a call blocks, or the calls are very slow",
-            e->passed));
+    unit_fail_at(__FILE__, 0,
+                 xasprintf("the time limit was reached after %" PRIu64
+                           " sequences of calls: the calls are too slow",
+                           e->passed));
 }
 
 // If the shrunk sequence passes here, the machine has ended a try, or the
@@ -211,8 +243,8 @@ static _Noreturn void fail_as_unfinished(const struct exploration *e)
 // again. The function returns if they pass.
 static void repeat_failure(struct exploration *e)
 {
-    if (e->finding == FINDING_UNFINISHED)
-        fail_as_unfinished(e);
+    if (e->finding == FINDING_UNFINISHED && e->is_too_slow)
+        fail_as_too_slow(e);
     if (e->best.size > 0 && finding_whose(e->finding) == WHOSE_STUDENT) {
         limit_moves(RULE_NODE_S);
         scenario_set_detail(SCENARIO_WHOLE);

@@ -2,7 +2,7 @@
 //
 // A scripted test tries the calls that its author has thought of. This engine
 // tries all short sequences of calls, and many long random ones. If one fails,
-// crashes or hangs, the engine shrinks it, and the failure lists its calls.
+// crashes or loops, the engine shrinks it, and the failure lists its calls.
 //
 // A core supplies two things. Its *rules* (rule.h) judge the result of each
 // call. Its *moves* say which calls may come next:
@@ -83,11 +83,11 @@ struct sequence_plan {
 #define SEQUENCE_TEST(part_, section_, weight_, name_, claim_, ...)            \
     WEIGHTED_TEST(part_, section_, weight_, GRADED_SAFETY, name_,              \
                   sequence_test, claim_, .has_sequences = true,                \
-                  .limit_s = SEQUENCE_LIMIT_S,                                 \
                   .arg = &(struct sequence_plan){__VA_ARGS__})
 
 // The body of such a test. With a sanitizer or under valgrind, it tries fewer
 // sequences: the short ones have one move less, and a tenth of the long ones.
+// It renews the test's time limit as long as sequences pass.
 void sequence_test(void *plan);
 
 // Runs the plan's random sequence with this number in the calling process, and

@@ -6,7 +6,6 @@
 #define SAFETY_TEST(part, section, name, claim, ...)                           \
     WEIGHTED_TEST(part, section, 1, GRADED_SAFETY, name, sequence_test, claim, \
                   .has_sequences = true, .load = true,                         \
-                  .limit_s = SEQUENCE_LIMIT_S,                                 \
                   .arg = &(struct sequence_plan){__VA_ARGS__})
 
 static const struct graded_test tests[] = {

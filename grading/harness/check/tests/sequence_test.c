@@ -16,6 +16,7 @@
 #include "grading/harness/check/expect.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/sequence.h"
+#include "grading/harness/check/setting.h"
 #include "grading/harness/check/shell.h"
 #include "grading/harness/check/trial.h"
 #include "grading/harness/check/unit.h"
@@ -46,6 +47,8 @@ static void counter_add(unsigned amount)
         not_implemented("x counter_add");
     while (has_fault("loop")) // ends: at the limit of processor time
         getpid();
+    while (has_fault("block")) // ends: at the time limit
+        pause();
 }
 
 static void counter_double(void)
@@ -79,6 +82,8 @@ static void begin(int step)
     unit_scenario("step %d", step);
     counter = expected = doublings = 0;
     counters_made++;
+    if (has_fault("slow"))
+        usleep(20 * 1000);
     if (has_fault("list"))
         dprintf(3, "\n");
 }
@@ -134,11 +139,12 @@ static int run_engine(int step, unsigned long_count)
                                      .claim = "A claim.",
                                      .evidence = GRADED_SAME_PROCESS,
                                      .name = "a name",
-                                     .limit_s = SEQUENCE_LIMIT_S,
                                      .run = sequence_test,
                                      .arg = &plan};
     const struct trial_options options = {
-        .suite = "x", .fork = true, .limit_s = test.limit_s};
+        .suite = "x",
+        .fork = true,
+        .limit_s = UNIT_LIMIT_S * setting_number("LAB_TIME_SCALE", 1)};
     struct trial trial;
     trial_run(&test, &options, &trial);
     printf("%s\n%s\n%s\n", finding_text(trial.finding),
@@ -198,6 +204,25 @@ START_TEST(an_endless_loop_is_shrunk)
 {
     setenv("LAB_LOOP_SCALE", "0.1", 1); // the first and the last try loop less
     expect_run("loop 2 100", "(an endless loop?)\n" SHORTEST "\n");
+}
+END_TEST
+
+// In the next two tests, the limit of a unit test is half a second.
+START_TEST(a_blocked_call_is_listed)
+{
+    setenv("LAB_TIME_SCALE", "0.05", 1);
+    expect_run("block 2 100", "not done after 0.5 s, its limit\nthe calls");
+}
+END_TEST
+
+START_TEST(slow_calls_get_more_time)
+{
+    setenv("LAB_TIME_SCALE", "0.05", 1);
+    expect_run("slow 2 100000", "the calls are too slow");
+    char *printed = shell_read("printed", NULL);
+    const char *count = strstr(printed, "after ") + strlen("after ");
+    ck_assert_int_gt(strtol(count, NULL, 10), 25); // of 20 ms each
+    free(printed);
 }
 END_TEST
 
@@ -283,6 +308,10 @@ int main(int argc, char **argv)
         {"check", "a sequence that crashes is shrunk", a_crash_is_shrunk, 0},
         {"check", "a sequence that loops is shrunk", an_endless_loop_is_shrunk,
          30},
+        {"check", "a call that blocks is listed, within the usual limit",
+         a_blocked_call_is_listed, 0},
+        {"check", "slow calls get more than the usual limit, but not endlessly",
+         slow_calls_get_more_time, 30},
         {"check", "a wrong answer stays one when it is shrunk",
          shrinking_keeps_the_finding, 0},
         {"check", "a sequence that reaches a stub names it", a_stub_is_named,
