@@ -70,22 +70,29 @@ class UploadReplay:
             )
 
     def _add_worksheet(self, roster: RosterFile) -> None:
-        """Passes a worksheet to the matcher, unless it contradicts the due date.
-
-        The due date may have moved since the worksheet arrived. So it is enough if the
-        worksheet fits either the last or the first rules under which it was current.
-        """
-        rules = self._last_rules_of(roster)
-        first_rules = rules.updated_from_json(roster.event.rules)
+        """Passes a worksheet to the matcher, unless it contradicts the due date."""
+        rules = self._best_rules_for(roster)
         cells = self._contradicting_cells(roster, rules)
-        if cells and not self._contradicting_cells(roster, first_rules):
-            cells, rules = [], first_rules
         self.contradictions |= dict.fromkeys(roster.rows, cells)
         if not cells:
             self.matcher.add_roster(roster, worksheet.extensions(roster, rules))
         is_first = roster is self.people.rosters[0]
         if is_first and roster.event.checksum == self.people.legacy_state.roster:
             self._restore_legacy_times(roster, is_wrong=bool(cells))
+
+    def _best_rules_for(self, roster: RosterFile) -> LateRules:
+        """Returns late rules that the worksheet fits, or else its last rules.
+
+        The due date may have moved since the worksheet arrived, so the last and the
+        first rules under which it was current both count. So do today's rules, since
+        the term's date may have been wrong all that time.
+        """
+        last_rules = self._last_rules_of(roster)
+        first_rules = last_rules.updated_from_json(roster.event.rules)
+        for rules in (last_rules, first_rules, self.book.rules):
+            if not self._contradicting_cells(roster, rules):
+                return rules
+        return last_rules
 
     def _last_rules_of(self, roster: RosterFile) -> LateRules:
         """Returns the late rules at the time when a newer worksheet of the same

@@ -814,6 +814,22 @@ def test_the_worksheets_due_date_shows_its_time_zone(course, due, exported):
     assert course.exported(listed) == exported
 
 
+@pytest.mark.parametrize(
+    "first_status, points", [(SUBMITTED, "30"), ("Draft (not submitted)", "27")]
+)
+def test_a_corrected_due_date_restores_replaced_worksheets(
+    course, first_status, points
+):
+    course.term.set_clock(datetime(2020, 10, 25, 13, tzinfo=ZONE).timestamp())
+    course.moodle("two", sheet("2020-10-25 12:00", first_status))
+    course.term.set_clock(datetime(2020, 10, 26, 13, tzinfo=ZONE).timestamp())
+    late = sheet("2020-10-26 12:00", status_at("2020-10-26 12:00", "2020-10-25 23:59"))
+    course.moodle("two", late)
+    assert course.exported(late) == {}
+    course.term.settle("percent_a_day = 10", ("10-25", "10-31", "11-07"))
+    assert course.exported(late) == {"Ann": points}
+
+
 def test_a_graded_upload_that_was_removed_is_in_doubt(course):
     course.moodle("one", sheet("2020-10-20 12:00"))
     removed = sheet("-", "No submission")
