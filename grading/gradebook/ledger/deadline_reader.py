@@ -14,6 +14,7 @@ An attempt's *owners* handed it in, and its *members* are the owners and their
 teammates. A *result* has the test outcomes of one set of files. `result.uploaded` is
 the upload's time as text, or "" if the download does not give it.
 """
+import collections
 import copy
 import datetime
 import unicodedata
@@ -93,6 +94,7 @@ class DeadlineReader:
                 first_seen = max(result.seen.first, upload.received)
                 attempt.result.seen = result.seen._replace(first=first_seen)
                 attempts.append(attempt)
+        limit_repeated_uploads(attempts)
         return attempts
 
     def _make_attempt(self, result: Result, upload: UploadTime) -> Attempt:
@@ -193,6 +195,22 @@ class DeadlineReader:
             inherited=book.history.inherited,
             now=datetime.datetime.now(datetime.timezone.utc),
         )
+
+
+def limit_repeated_uploads(attempts: list[Attempt]) -> None:
+    """Sets `not_after` for each upload without a time whose files were uploaded again
+    after their download, under another label. Moodle changes the label when it reveals
+    an anonymous author."""
+    times_by_work = collections.defaultdict(list)
+    for attempt in attempts:
+        if attempt.time:
+            times_by_work[(attempt.files_hash, *attempt.members)].append(attempt.time)
+    for attempt in attempts:
+        if attempt.result.uploaded or attempt.by_hand or not attempt.downloaded:
+            continue
+        times = times_by_work[(attempt.files_hash, *attempt.members)]
+        if times and max(times) > attempt.downloaded:
+            attempt.not_after = attempt.downloaded
 
 
 def uids_of(people: Iterable[Person]) -> list[str]:

@@ -588,6 +588,22 @@ def test_a_request_for_a_time_excludes_the_draft_that_moodle_shows(course):
     assert "whose files were uploaded before 2020-10-23 20:40" in course.output
 
 
+def test_an_anonymous_upload_cannot_have_the_time_of_its_repetition(course):
+    course.term.set_clock(datetime(2020, 10, 25, 13, tzinfo=ZONE).timestamp())
+    download = course.download({"Participant_7_assignsubmission_file/app_wc.c": "two"})
+    course.run("1-a", download)
+    course.term.set_clock(datetime(2020, 10, 26, 13, tzinfo=ZONE).timestamp())
+    repeated = sheet("2020-10-26 12:00")
+    course.moodle("two", repeated)
+    assert course.exported(repeated) == {}
+    label = course.label()
+    course.decide("late", f"days,2,{label}")
+    assert course.exported(repeated) == {}
+    assert "whose files were uploaded before 2020-10-25 13:00" in course.output
+    course.decide("late", f"days,1,{label}")
+    assert course.exported(repeated) == {"Ann": "27"}
+
+
 def test_a_line_that_waited_for_an_attempt_is_not_for_any_of_several(course):
     listed = CLASS + "Ann Ames,3,903,s,,,,\n"
     for day, passes in ("20", "none"), ("21", "one two"):
