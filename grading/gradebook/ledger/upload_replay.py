@@ -71,8 +71,7 @@ class UploadReplay:
 
     def _add_worksheet(self, roster: RosterFile) -> None:
         """Passes a worksheet to the matcher, unless it contradicts the due date."""
-        rules = self._best_rules_for(roster)
-        cells = self._contradicting_cells(roster, rules)
+        rules, cells = self._compare_with_due_dates(roster)
         self.contradictions |= dict.fromkeys(roster.rows, cells)
         if not cells:
             self.matcher.add_roster(roster, worksheet.extensions(roster, rules))
@@ -80,19 +79,24 @@ class UploadReplay:
         if is_first and roster.event.checksum == self.people.legacy_state.roster:
             self._restore_legacy_times(roster, is_wrong=bool(cells))
 
-    def _best_rules_for(self, roster: RosterFile) -> LateRules:
-        """Returns late rules that the worksheet fits, or else its last rules.
+    def _compare_with_due_dates(
+        self, roster: RosterFile
+    ) -> tuple[LateRules, list[str]]:
+        """Returns late rules that the worksheet fits, and no cells. If it fits none,
+        returns its last rules, and the cells that contradict them.
 
         The due date may have moved since the worksheet arrived, so the last and the
         first rules under which it was current both count. So do today's rules, since
         the term's date may have been wrong all that time.
         """
         last_rules = self._last_rules_of(roster)
-        first_rules = last_rules.updated_from_json(roster.event.rules)
-        for rules in (last_rules, first_rules, self.book.rules):
-            if not self._contradicting_cells(roster, rules):
-                return rules
-        return last_rules
+        cells = self._contradicting_cells(roster, last_rules)
+        if cells:
+            first_rules = last_rules.updated_from_json(roster.event.rules)
+            for rules in (first_rules, self.book.rules):
+                if not self._contradicting_cells(roster, rules):
+                    return rules, []
+        return last_rules, cells
 
     def _last_rules_of(self, roster: RosterFile) -> LateRules:
         """Returns the late rules at the time when a newer worksheet of the same
