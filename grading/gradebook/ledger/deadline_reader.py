@@ -121,9 +121,6 @@ class DeadlineReader:
             # A download without a roster has had these files again.
             came_again=times.came_again(result),
         )
-        was_uploaded_again = len(times.by_label.get(result.label, ())) > 1
-        if was_uploaded_again and not upload.text:
-            attempt.not_after = attempt.downloaded
         if time := self.parser.parse(own_result.uploaded):
             attempt.set_time(time, self.book.rules.zone)
         if owners[0].uid in self.people.by_uid:
@@ -199,16 +196,16 @@ class DeadlineReader:
 
 def limit_repeated_uploads(attempts: list[Attempt]) -> None:
     """Sets `not_after` for each upload without a time whose files were uploaded again
-    after their download, under another label. Moodle changes the label when it reveals
-    an anonymous author."""
+    after their download. The two uploads need not share a result, since Moodle renames
+    the work when it reveals an anonymous author."""
     times_by_work = collections.defaultdict(list)
     for attempt in attempts:
         if attempt.time:
-            times_by_work[(attempt.files_hash, *attempt.members)].append(attempt.time)
+            times_by_work[(attempt.result.hash, *attempt.members)].append(attempt.time)
     for attempt in attempts:
         if attempt.result.uploaded or attempt.by_hand or not attempt.downloaded:
             continue
-        times = times_by_work[(attempt.files_hash, *attempt.members)]
+        times = times_by_work[(attempt.result.hash, *attempt.members)]
         if times and max(times) > attempt.downloaded:
             attempt.not_after = attempt.downloaded
 
