@@ -10,6 +10,7 @@ CHECKED_TESTS += $(call checked,$(plain))
 
 checked_check  := $(call checked_libs,$(check))
 checked_tested := $(call checked_libs,$(TESTED))
+$(call checked,$(own_tests)): $(LIB)/$(helpers)-own.list
 $(call checked,$(judges)): $(LIB)/$(helpers).list $(harness) $(checked_check) $(checked_tested)
 $(call checked,$(filter-out $(judges),$(real))): $(LIB)/$(helpers)-unit.list $(checked_tested) $(checked_check)
 $(call checked,$(filter-out $(judges),$(simulated))): $(LIB)/$(helpers).list $(checked_tested) $(checked_check) $(harness)

@@ -55,6 +55,8 @@ char *__wrap_getenv(const char *name)
 
 static void list(const char *suite, const char *part, const char *name)
 {
+    if (part == NULL)
+        part = OWN_PART;
     printf("# part %.*s\n", (int)strcspn(part, " "), part);
     char *title =
         xasprintf("%s%s: %s", suite, is_simulated ? " sim" : "", name);

@@ -58,7 +58,8 @@ function top_of(path) { sub(/\/.*/, "", path); return path }
 function name_of(path) { sub(/.*\//, "", path); return path }
 function directory_of(path) { sub(/\/?[^\/]*$/, "", path); return path }
 function set(path, what, reason) { kind[path] = what; why[path] = reason }
-function is_built(path) { return kind[path] ~ /^(given|new|local)$/ }
+function is_built(path) { return kind[path] ~ /^(given|new|local|test)$/ }
+function is_program_code(path) { return is_built(path) && kind[path] != "test" }
 
 function show(path,    top) {
     top = top_of(path)
@@ -97,9 +98,20 @@ function obstacle(path,    part) {
         return "it is more than " DEPTH_MAX " directories deep in the lab"
     if (length(path) > PATH_MAX)
         return "its path has more than " PATH_MAX " characters"
-    if (path ~ /\/tests\// && !(directory_of(path) in given_directories))
-        return "put tests in the same directory as the given tests"
+    if (path ~ /\/tests\//) return obstacle_of_test(path)
     if (name_of(path) == "main.c") return "the lab already has a main.c"
+    return ""
+}
+
+function obstacle_of_test(path,    i) {
+    if (!(directory_of(path) in given_directories) || directory_of(path) !~ /\/tests$/)
+        return "put tests in the same directory as the given tests"
+    # Every file waits for all generated headers, so a mistake here would stop all tests.
+    if (path ~ /\.proto$/) return "move it into " home
+    if (path !~ /\.c$/ || path ~ /_test\.c$/) return ""
+    read_names(path)
+    for (i = 1; i <= name_count; i++)
+        if (names[i] == "main") return "the name of a test program must end in _test.c"
     return ""
 }
 
@@ -123,7 +135,7 @@ function sort_by_name(path,    top) {
     else if (top ~ /^lab/ && obstacle(path))
         set(path, "unbuilt", obstacle(path))
     else if (path ~ /\/tests\//)
-        set(path, "local", "grading uses only the given tests")
+        set(path, top ~ /^lab/ ? "test" : "local", "grading uses only the given tests")
     else if (top != top_of(home))
         set(path, "local", "it is not in " home)
     else if (index(path, home) != 1)
@@ -136,7 +148,7 @@ function sort_by_name(path,    top) {
 function find_included(    i, path, line, part) {
     for (i = 1; i <= count; i++) {
         path = paths[i]
-        if (!is_built(path) || index(path, home) != 1 || path !~ CODE) continue
+        if (!is_program_code(path) || index(path, home) != 1 || path !~ CODE) continue
         while ((getline line <path) > 0) {
             if (line !~ /^[ \t]*#[ \t]*include/ || length(line) > LINE_MAX)
                 continue
@@ -153,7 +165,7 @@ function note_included(path, by) {
     path = "/" path
     while (sub(/\/(\.|[^\/]+\/\.\.)\//, "/", path)) continue
     path = substr(path, 2)
-    if (path in kind && !is_built(path))
+    if (path in kind && !is_program_code(path))
         why_included[path] = by " includes it, but " why[path]
 }
 
@@ -190,7 +202,7 @@ function claim_names(path,    lab, i) {
     read_names(path)
     for (i = 1; i <= name_count && kind[path] != "given"; i++) {
         if (names[i] == "main")
-            return set(path, "unbuilt", "it has a main() of its own")
+            return set(path, "unbuilt", "it has a main() of its own; a test belongs in tests/")
         if ((lab, names[i]) in owner)
             return set(path, "unbuilt", "it defines " names[i] ", as " \
                 owner[lab, names[i]] " does")
@@ -214,7 +226,7 @@ function read_names(path,    line, more, conditions, open) {
         else if (line ~ /^ *# *endif/) conditions--
         else if (sub(/^ *# *define +/, "", line) && match(line, NAME))
             private[substr(line, RSTART, RLENGTH)]
-        else if (line ~ /^ *#/) continue
+        else if (line ~ /^ *(#|END_TEST *$)/) continue
         else if (conditions) open += gsub(/[{]/, "", line) - gsub(/[}]/, "", line)
         else read_code(line, path ~ /\.proto$/)
     }

@@ -251,12 +251,19 @@ static void end_greedy(enum finding finding)
     end_own_group();
 }
 
+// The tests of the course's own tools have no claim.
+static bool runs_lab_code(const struct graded_test *test)
+{
+    return test->claim != NULL ||
+           (test->part != NULL && strcmp(test->part, OWN_PART) == 0);
+}
+
 // Of a lab's test that calls the code under test itself. The process of a
 // search only waits for its runs, and the simulation has its own watch for
 // loops.
 static void watch_usage(void)
 {
-    if (current->claim == NULL || current->evidence != GRADED_SAME_PROCESS ||
+    if (!runs_lab_code(current) || current->evidence != GRADED_SAME_PROCESS ||
         setting("UNIT_GDB") != NULL)
         return;
     if (!world_is_simulated() && (current->points > 0 || current->weight > 0))
@@ -274,7 +281,7 @@ void trial_limit_stalls(double cpu_limit_s)
 // Tests with random faults or sequences bound their own length.
 int64_t trial_simulated_limit_ms(void)
 {
-    if (current == NULL || current->claim == NULL || current->generated ||
+    if (current == NULL || !runs_lab_code(current) || current->generated ||
         current->load || current->has_sequences || current->faults > 0)
         return CLOCK_NEVER;
     double limit_s = current->limit_s > 0 ? current->limit_s : UNIT_LIMIT_S;

@@ -92,8 +92,21 @@ static void interrupt(int number)
 
 // --- which tests ---
 
+extern char course_has_own_tests __attribute__((weak)); // own.h defines it
+
+// A student may have copied the entry of a graded test.
+static void move_to_own_part(struct graded_test *test)
+{
+    test->part = OWN_PART;
+    test->section = test->open.section = NULL;
+    test->points = test->weight = test->open.points = test->open.weight = 0;
+    test->published_seeds = 0;
+}
+
 bool graded_apply_form(struct graded_test *test)
 {
+    if (&course_has_own_tests != NULL || test->part == NULL)
+        move_to_own_part(test);
     if (!form_is_open())
         return test->form != FORM_OPEN;
     if (test->open.points != 0 || test->open.weight != 0) {

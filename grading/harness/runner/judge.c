@@ -8,6 +8,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/err.h"
 #include "common/runtime/json.h"
+#include "grading/harness/check/program_kind.h"
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/setting.h"
 #include "grading/harness/check/term.h"
@@ -129,6 +130,9 @@ static char *complaint_about(const struct job *job, const struct result *r)
         return NULL;
     if (has_died_before_test(job))
         return explain_end(job);
+    if (clean && job->test == NULL && program_kind_of(job->program).is_of_lab)
+        return xstrdup("has called neither srunner_run_all nor cluster_main: "
+                       "see docs/learn/testing.md");
     char *end = describe(job);
     char *complaint = job->start_err != ERR_OK
                           ? xstrdup(end)

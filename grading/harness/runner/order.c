@@ -59,7 +59,8 @@ bool order_is_same_test(const struct test *real, const struct test *simulated)
 {
     return is_concatenation(simulated->about.suite, real->about.suite,
                             " sim") &&
-           strcmp(real->about.name, simulated->about.name) == 0;
+           strcmp(real->about.name, simulated->about.name) == 0 &&
+           strcmp(real->about.part, simulated->about.part) == 0;
 }
 
 // Sets test->simulated_form, if that test is known yet. An entry with
