@@ -249,7 +249,7 @@ def student_table(book: Book, scored: list[ScoredResult]) -> str:
     """Renders the table with a row of points for each student."""
     parts, maximum = part_titles(scored), common_maximum(scored)
     with_percent = has_percent_column(maximum)
-    head = "<th>student</th>"
+    head = '<th aria-sort="ascending">student</th>'
     for part, title in parts.items():
         title = title_with_maximum(escaped(title), common_maximum(scored, part))
         head += f'<th class="n wide">{title}</th>'

@@ -16,7 +16,7 @@ from grading.gradebook.ledger.book import Book
 from grading.gradebook.reports import class_remarks
 from grading.gradebook.reports.compiler_errors import summarize_build_log
 from grading.gradebook.reports.markup import capitalize, escaped, escaped_name
-from grading.gradebook.reports.report_links import report_link, report_links
+from grading.gradebook.reports.report_links import LINKS_MAX, report_link, report_links
 from grading.gradebook.reports.table_columns import distinct_submissions
 from grading.gradebook.scoring.doubts import NOT_GRADED_YET, UNMATCHED_SUBMISSION
 from grading.results import identical
@@ -35,10 +35,11 @@ def name_list(names: typing.Iterable[str]) -> str:
     return "; ".join(map(escaped_name, names))
 
 
-def has_repeated_test(result: Result) -> bool:
-    """Returns whether the grader ran a test again to confirm a failure."""
+def repeated_tests(result: Result) -> set[str]:
+    """Returns the titles of the tests that the grader ran again to confirm a
+    failure."""
     # A run's field "attempt" says why it was made, such as "graded" or "again".
-    return any(run["attempt"].startswith("again") for run in result.runs)
+    return {run["test"] for run in result.runs if run["attempt"].startswith("again")}
 
 
 def timed_out(result: Result) -> bool:
@@ -152,9 +153,29 @@ def submission_items(results: list[Result]) -> list[Item]:
         *other_releases(results),
         ("With remarks", list(filter(has_remarks, results))),
         ("A test timed out", list(filter(timed_out, results))),
-        ("A test was repeated", list(filter(has_repeated_test, results))),
     ]
-    return [Item(title, report_links(group)) for title, group in groups if group]
+    items = [Item(title, report_links(group)) for title, group in groups if group]
+    return items + repeated_test_items(results)
+
+
+def repeated_test_items(results: list[Result]) -> list[Item]:
+    """Returns the item that lists each repeated test with its submissions, if there is
+    such a test."""
+    by_test: dict[str, list[Result]] = {}
+    for result in results:
+        for title in repeated_tests(result):
+            by_test.setdefault(title, []).append(result)
+    lines = [
+        f"<div>“{escaped(title)}”: {report_links(group)}</div>"
+        for title, group in sorted(by_test.items())
+    ]
+    if not lines:
+        return []
+    html = "".join(lines)
+    if len(lines) > LINKS_MAX:
+        summary = f"<summary>{len(lines)} tests</summary>"
+        html = f'<details class="printed">{summary}{html}</details>'
+    return [Item("A test was repeated", html)]
 
 
 def skipped_check_items(book: Book) -> list[Item]:

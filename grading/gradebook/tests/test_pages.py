@@ -371,6 +371,7 @@ def test_the_index_summarizes_the_class(out):
         match = re.search(f"<dt>{what}</dt><dd>(.*?)</dd>", text)
         got = re.findall(r"pages/(\w+)\.html", match[1]) if match else []
         assert got == who, f"the index lists: {what}"
+    assert re.search("was repeated</dt><dd><div>“s: \\w+”: <a", text)
 
 
 def test_reports_state_the_isolation_that_runs_had(out):
