@@ -71,8 +71,8 @@ def staff_files(whole: tree.Reference) -> Files:
 
 
 def with_links(page: str, shown: dict[str, str]) -> str:
-    """Turns a page's header and rule names into links, and its links to files
-    outside of the site into plain text."""
+    """Turns a page's names of headers, rules and neighboring pages into links, and its
+    links to files outside of the site into plain text."""
     here = os.path.dirname(page) or "."
     sources = list(filter(HEADER.fullmatch, shown))
     rules = {
@@ -91,6 +91,8 @@ def with_links(page: str, shown: dict[str, str]) -> str:
     def added(match: re.Match[str]) -> str:
         if name := match["file"]:
             near = markdown.target(page, name)
+            if near.endswith(".md") and near in shown and near != page:
+                return f"[{match[0]}]({name})"
             fits = (
                 [near]
                 if near in sources

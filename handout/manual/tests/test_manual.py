@@ -8,7 +8,15 @@ from hypothesis import given, strategies
 
 from grading.grader.tests.builders import every_lab
 from handout import labs, leaks, regions, tree
-from handout.manual import commands, figures, headers, lectures, pages, website
+from handout.manual import (
+    commands,
+    figures,
+    headers,
+    lectures,
+    markdown,
+    pages,
+    website,
+)
 
 RULES = """// a.h - *not* <markup>
 //
@@ -129,6 +137,17 @@ def test_rules_get_anchors_and_links():
         )
         == "[V1](a.h.md#v1), V2, `V1`, [`a.h`](a.h.md), x"
     )
+
+
+def test_an_assignment_links_to_its_declarations_if_the_site_has_them():
+    shown = {"lab2/a.md": "`api.md`, `NOTES.md`", "lab2/api.md": ""}
+    assert website.with_links("lab2/a.md", shown) == "[`api.md`](api.md), `NOTES.md`"
+
+
+def test_the_glossary_names_lectures_by_their_titles():
+    text = Path(labs.TOP, tree.GLOSSARY).read_text("utf-8")
+    labels = [link[2] for link in markdown.LINK.finditer(text)]
+    assert "Raft" in labels and not [label for label in labels if ".md" in label]
 
 
 @pytest.mark.parametrize(
