@@ -51,8 +51,9 @@ void plan_deviate(const struct plan_event *events, size_t count);
 
 // From now on each occasion of this kind is a choice, which the record keeps
 // (sim_record.offers): the event may occur there, with this value. Two values
-// can be offered for a kind. plan_offer_nothing ends all of it.
-void plan_offer(enum plan_kind kind, int64_t value);
+// can be offered for a kind. plan_offer_nothing ends all of it. `now_ns` reads
+// the simulation's clock, which programs that only parse events do not have.
+void plan_offer(enum plan_kind kind, int64_t value, int64_t (*now_ns)(void));
 void plan_offer_nothing(void);
 // No occasion that involves one of these nodes is a choice: names between
 // blanks, borrowed; NULL: none.

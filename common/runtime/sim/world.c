@@ -11,6 +11,7 @@
 #include "common/runtime/sim/offer.h"
 #include "common/runtime/sim/plan.h"
 #include "common/runtime/sim/record.h"
+#include "common/runtime/sim/sim.h"
 #include "common/runtime/sim/waits.h"
 
 bool world_is_simulated(void)
@@ -73,7 +74,7 @@ bool world_has_renamed(void)
 static void offer(enum plan_kind kind, int64_t value)
 {
     if (value != 0)
-        plan_offer(kind, value);
+        plan_offer(kind, value, sim_now_ns);
 }
 
 void world_offer(const struct world_offers *o)

@@ -40,7 +40,13 @@ TESTS = [
 ]
 REPORT, INDEX = "grades/lab2/pages/zoe.html", "grades/lab2/index.html"
 SHEETS, HOME = "grades/lab2/questions/staff.html", "site/index.html"
-SCREENS = {"wide": (1280, 720), "narrow": (375, 720)}
+OTHER_KINDS = [
+    "index.html",
+    "site/handout/background/clocks.html",
+    "site/lab1-mapreduce/assignment.html",
+    "site/docs/learn/stepping.html",
+    "site/common/rpc/rpc.h.html",
+]
 
 
 def grade(top, *words):
@@ -106,18 +112,14 @@ def top(tmp_path_factory):
     write(out, "manual.csv", "student,style\n1,8\n3,10\n4,10\n")
     override(out, f"3,set,3,slow,{TEXT}")
     hand_out(top, course_sources.installed_checksum())
-    for command in "report 2", "questions 2", "term site":
+    for command in "report 2", "term table", "questions 2", "term site":
         grade(top, *command.split())
     return top
 
 
-@pytest.fixture(params=SCREENS)
-def visit(request, browser, top):
-    width, height = SCREENS[request.param]
-    browser.execute_cdp_cmd(
-        "Emulation.setDeviceMetricsOverride",
-        {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False},
-    )
+@pytest.fixture
+def visit(browser, screen, top):
+    browser.get("about:blank")  # or a page would be reloaded, with its state
     return lambda page: browser.get((top / page).as_uri())
 
 
@@ -194,6 +196,30 @@ def test_the_index_has_each_person_and_the_hard_tests(browser, visit):
     assert browser.current_url.endswith(REPORT)
 
 
+def test_the_index_shows_its_order_and_keeps_it(browser, visit):
+    visit(INDEX)
+    assert texts(browser, "#students [aria-sort=ascending]") == ["student"]
+    button = browser.find_element("css selector", "#students th:last-child button")
+    arrow = "return getComputedStyle(arguments[0], '::after').content"
+    assert "↕" in browser.execute_script(arrow, button)
+    button.click()
+    assert "▼" in browser.execute_script(arrow, button)
+    browser.find_element("link text", "Ann").click()
+    browser.back()
+    browser.refresh()  # also if the browser has kept the whole page
+    assert texts(browser, "#students td")[0] == "bob"
+    assert texts(browser, "#students [aria-sort]") == ["%"]
+
+
+@pytest.mark.parametrize("page", [REPORT, INDEX, SHEETS, HOME, *OTHER_KINDS])
+def test_axe_finds_no_violation(browser, visit, violations, page):
+    visit(page)
+    browser.execute_script(
+        "document.querySelectorAll('details:not(.listing)').forEach(e => e.open = true)"
+    )
+    assert violations() == []
+
+
 def test_the_home_page_has_the_name_the_schedule_and_the_handout(browser, visit, top):
     visit(HOME)
     assert texts(browser, "h1") == [f"CS {TEXT}"] and TEXT in browser.title
@@ -209,7 +235,7 @@ def test_the_home_page_has_the_name_the_schedule_and_the_handout(browser, visit,
     assert f"Course: CS {TEXT}" in texts(browser, "article")[0]
 
 
-@pytest.mark.parametrize("visit", ["wide"], indirect=True)
+@pytest.mark.parametrize("screen", ["wide"], indirect=True)
 def test_search_results_keep_text_as_text(browser, visit):
     visit(HOME)
     browser.find_element("name", "query").send_keys("quiz")
@@ -228,7 +254,7 @@ def test_a_lecture_is_readable_without_colors_or_pictures(browser, visit):
     assert "at client: receives at t3 = 122" in texts(browser, "article")[0]
 
 
-@pytest.mark.parametrize("visit", ["narrow"], indirect=True)
+@pytest.mark.parametrize("screen", ["narrow"], indirect=True)
 def test_a_narrow_site_works_with_a_keyboard(browser, visit):
     visit("site/handout/background/processes.html")
     browser.find_element("tag name", "body").send_keys("n")  # Material: next page

@@ -18,9 +18,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/runtime/alloc.h"
 #include "grading/harness/check/focus.h"
+#include "grading/harness/check/kept.h"
+#include "grading/harness/check/screen.h"
 #include "grading/harness/check/setting.h"
 
 static const char SHELL_SPECIALS[] = " \t\n'\"`\\$&;|<>()*?[]{}!#~";
@@ -178,6 +181,64 @@ char *again_gdb(const struct block *report)
         node = focus_find(&focus, FOCUS_SERVER, NULL);
     bool has_run = node != NULL && block_has_file(report, "cnt", node->text);
     return again_gdb_in(report, has_run ? node->text : "");
+}
+
+// --- The commands of a shown run --------------------------------------------
+
+// Returns again_test's command with another target.
+static char *with_target(const struct block *report, const char *target)
+{
+    char *make = xasprintf("make %s%s", target, build_options());
+    struct block changed = *report;
+    changed.command = make;
+    char *command = again_test(&changed);
+    free(make);
+    return command;
+}
+
+// Prints a line of a report, and frees `command`.
+static void put_command(FILE *out, const char *label, char *command)
+{
+    fprintf(out, "%*s%-*s%s\n", SCREEN_INDENT, "", SCREEN_LABEL_COLUMNS, label,
+            command);
+    free(command);
+}
+
+// Returns the offset of a saved report's last line with the label "again",
+// where its commands begin. Returns its size if there is no such line.
+static long find_commands(FILE *file)
+{
+    static const char label[] = "again ";
+    long found = -1;
+    char *line = NULL;
+    size_t capacity = 0;
+    for (long at = 0; getline(&line, &capacity, file) > 0; at = ftell(file))
+        if (strspn(line, " ") == SCREEN_INDENT &&
+            strncmp(line + SCREEN_INDENT, label, strlen(label)) == 0)
+            found = at;
+    free(line);
+    return found >= 0 ? found : ftell(file);
+}
+
+void again_save_shown(const struct block *report, const char *faults)
+{
+    FILE *file = kept_open(report->folder, "failure", "r+e");
+    if (file == NULL)
+        return;
+    long end = find_commands(file);
+    if (fseek(file, end, SEEK_SET) == 0 && ftruncate(fileno(file), end) == 0) {
+        char *show = with_target(report, "show");
+        if (faults != NULL) {
+            put_command(file, "again",
+                        join(show, quoted_variable("FAULTS", faults)));
+            put_command(file, "search", again_search(report));
+        } else {
+            put_command(file, "again", show);
+            put_command(file, "trace", with_target(report, "trace"));
+            put_command(file, "gdb", with_target(report, "gdb"));
+        }
+    }
+    fclose(file);
 }
 
 // --- Breaking a command into lines ------------------------------------------

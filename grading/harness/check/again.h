@@ -10,8 +10,8 @@
 // variant comes from the environment variable UNIT_COMMAND, such as
 // "make test VARIANT=asan".
 //
-// All functions but again_print return one line without a newline, which the
-// caller frees. None of them reads the run's result, `report->trial`.
+// A returned command is one line without a newline, which the caller frees. No
+// function reads the run's result, `report->trial`.
 // `report->folder` is the directory with the failed run's files.
 #ifndef GRADING_CHECK_AGAIN_H
 #define GRADING_CHECK_AGAIN_H
@@ -40,6 +40,11 @@ char *again_gdb(const struct block *report);
 // Returns the same command for `node`, or for no particular node if that is "".
 // It does not read `report->folder`.
 char *again_gdb_in(const struct block *report, const char *node);
+
+// Ends the saved report (block_save) of a run that `make show` draws with
+// commands that need none of the run's files, in place of any that it has.
+// `faults` is the value of FAULTS for a search scenario, and otherwise NULL.
+void again_save_shown(const struct block *report, const char *faults);
 
 // Prints `command` and a newline, starting at column `indent`. A command that
 // is wider than the terminal's `columns` is broken between words, with a

@@ -23,6 +23,7 @@
 #include "common/runtime/file.h"
 #include "common/runtime/output.h"
 #include "common/runtime/process.h"
+#include "grading/harness/check/again.h"
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/crash.h"
 #include "grading/harness/check/focus.h"
@@ -339,6 +340,7 @@ static void save_pass(const struct run *run, const struct block *block)
     focus_add(&focus, FOCUS_PASSED, slice_text(""));
     focus_save(&focus, block->folder);
     block_save(block);
+    again_save_shown(block, NULL);
     kept_draw(run->program, block->folder, NULL, block->kept);
 }
 

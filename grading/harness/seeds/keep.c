@@ -202,10 +202,10 @@ static void add_nodes_output(const char *output_path, const char *folder,
     free(log_folder);
 }
 
-// Adds the trace, the report and the page to `folder`, in which the caller has
-// already saved the last run. Returns false after an error message.
-bool seeds_draw(const struct seeds *s, uint64_t seed, const struct trial *trial,
-                const char *folder)
+// Adds the trace and the report to `folder`, in which the caller has already
+// saved the last run. Returns false after an error message.
+bool seeds_describe(const struct seeds *s, uint64_t seed,
+                    const struct trial *trial, const char *folder)
 {
     if (!write_trace(s, seed, trial, s->record->event_count, folder)) {
         fprintf(stderr, "cannot write %s/run.trace: %s\n", folder,
@@ -213,7 +213,6 @@ bool seeds_draw(const struct seeds *s, uint64_t seed, const struct trial *trial,
         return false;
     }
     write_report(s, seed, trial, true, folder);
-    kept_draw(s->program, folder, NULL, true);
     return true;
 }
 

@@ -8,6 +8,7 @@
 
 #include "common/rpc/trace.h"
 #include "common/runtime/alloc.h"
+#include "common/runtime/folder.h"
 #include "common/runtime/postmortem.h"
 #include "common/runtime/sim/digest.h"
 #include "common/runtime/sim/files.h"
@@ -27,6 +28,18 @@ enum {
     GRACE_MS = 500,
 };
 
+// What a run's process needs. It works in the run's own directory, so the paths
+// of `s` are made absolute beforehand.
+struct child {
+    const struct seeds *s;
+    char *notes, *states, *nodes; // owned; NULL as in `s`
+};
+
+static char *absolute_or_null(const char *path)
+{
+    return path != NULL ? folder_absolute(NULL, path) : NULL;
+}
+
 static void send_output_to(const char *path)
 {
     fflush(stderr);
@@ -43,7 +56,8 @@ static void send_output_to(const char *path)
 // In the child.
 static void run_test(void *arg)
 {
-    struct seeds *s = arg;
+    const struct child *child = arg;
+    const struct seeds *s = child->s;
     if (s->searched)
         plan_deviate(s->events, s->event_count);
     else if (s->events != NULL)
@@ -52,13 +66,13 @@ static void run_test(void *arg)
         sim_offer_every();
     if (s->at_offer != NULL)
         sim_at_offer(s->at_offer, s->at_offer_arg);
-    FILE *notes = s->notes != NULL ? fopen(s->notes, "we") : NULL;
+    FILE *notes = child->notes != NULL ? fopen(child->notes, "we") : NULL;
     if (notes != NULL) {
         setvbuf(notes, NULL, _IOLBF, 0); // it may end at any time
         sim_note_to(notes, s->notes_frames);
     }
-    if (s->states != NULL)
-        states_record_to(s->states);
+    if (child->states != NULL)
+        states_record_to(child->states);
     if (s->kept) {
         files_show();
     } else {
@@ -66,7 +80,7 @@ static void run_test(void *arg)
         sim_output_skip_files();
     }
     if (s->fork)
-        send_output_to(s->nodes);
+        send_output_to(child->nodes);
     s->test->run(s->test->arg);
     search_run_ended(); // unless a cluster has said so before it was taken down
     batch_seed_passed();
@@ -88,10 +102,14 @@ void seeds_run(struct seeds *s, uint64_t seed, struct trial *t,
     race_set_mode(races_apply_to(s->test) ? s->races : RACE_OFF);
     sim_code_prefer_plain(s->test->faults > 0);
     s->kept = kept != NULL;
+    struct child child = {.s = s,
+                          .notes = absolute_or_null(s->notes),
+                          .states = absolute_or_null(s->states),
+                          .nodes = absolute_or_null(s->nodes)};
     struct graded_test test = *s->test;
     test.test = NULL;
     test.run = run_test;
-    test.arg = s;
+    test.arg = &child;
     double limit_s = test.limit_s > 0 ? test.limit_s : UNIT_LIMIT_S;
     struct trial_options options = {
         .suite = s->suite,
@@ -100,6 +118,9 @@ void seeds_run(struct seeds *s, uint64_t seed, struct trial *t,
         .grace_ms = GRACE_MS,
     };
     trial_run(&test, &options, t);
+    free(child.notes);
+    free(child.states);
+    free(child.nodes);
     if (kept != NULL)
         *folder = kept_copy(kept, s->suite, s->test->name, scratch.path);
     scratch_remove(&scratch);

@@ -447,7 +447,9 @@ static int keep_replay(struct seeds *s, const struct settings *o, uint64_t seed)
     struct trial t;
     char *folder = NULL;
     seeds_run(s, seed, &t, o->kept, &folder);
-    bool drawn = folder != NULL && seeds_draw(s, seed, &t, folder);
+    bool drawn = folder != NULL && seeds_describe(s, seed, &t, folder);
+    if (drawn)
+        kept_draw(s->program, folder, NULL, true);
     kept_release();
     char *row = seeds_row_begin(s->record);
     seeds_row_write(out, row,

@@ -117,10 +117,10 @@ struct plan_event *seeds_shrink(struct seeds *s, uint64_t seed,
 char *seeds_keep(struct seeds *s, const char *base, bool whole, uint64_t seed,
                  const struct trial *t);
 
-// Writes run.trace of the last run, which ended as `t`, its text and its page
-// to the run's directory. False: standard error says why not.
-bool seeds_draw(const struct seeds *s, uint64_t seed, const struct trial *t,
-                const char *folder);
+// Writes run.trace of the last run, which ended as `t`, and its report to the
+// run's directory, for kept_draw. False: standard error says why not.
+bool seeds_describe(const struct seeds *s, uint64_t seed, const struct trial *t,
+                    const char *folder);
 
 // After a shrunk or searched run: lists its few events for the story and the
 // page, in log/.chosen (trace/chosen.h) below `folder`.

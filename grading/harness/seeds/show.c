@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/again.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/check/kept.h"
 #include "grading/harness/check/setting.h"
@@ -101,13 +102,13 @@ static bool check_faults_occurred(const struct seeds *s)
 // Writes log/.offers, from which the page (steer.js) makes its list of faults.
 // A line is "chosen<TAB>FAULT" for a fault that the run has. It is
 // "TIME_US<TAB>FAULT" for an *offer*: a fault that the simulator could have
-// injected at that time.
-static void write_offers(const struct seeds *s, const char *folder)
+// injected at that time. Returns false if the file cannot be written.
+static bool write_offers(const struct seeds *s, const char *folder)
 {
     const struct sim_record *record = s->record;
     FILE *file = kept_open(folder, "log/.offers", "we");
     if (file == NULL)
-        return;
+        return false;
     for (size_t i = 0; i < s->event_count; i++)
         if (seeds_find_event(record, &s->events[i]) != NULL)
             fprintf(file, "chosen\t%s\n", search_fault_text(&s->events[i]));
@@ -117,7 +118,75 @@ static void write_offers(const struct seeds *s, const char *folder)
             fprintf(file, "%lld\t%s\n", (long long)fault->at_us,
                     search_fault_text(fault));
     }
-    fclose(file);
+    bool is_written = !ferror(file);
+    return fclose(file) == 0 && is_written;
+}
+
+// Returns the run's faults as a value of FAULTS, which the caller frees.
+static char *faults_text(const struct seeds *s)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    const char *separator = "";
+    for (size_t i = 0; i < s->event_count; i++) {
+        if (seeds_find_event(s->record, &s->events[i]) == NULL)
+            continue;
+        fprintf(out, "%s%s", separator, search_fault_text(&s->events[i]));
+        separator = "; ";
+    }
+    fclose(out);
+    return text;
+}
+
+// A passing run's report has no commands, and a scenario's name files that the
+// next choice of faults replaces. Both get commands that need no file.
+static void write_commands(const struct seeds *s, uint64_t seed,
+                           const char *folder)
+{
+    char *faults = s->searched ? faults_text(s) : NULL;
+    again_save_shown(&(struct block){.suite = s->suite,
+                                     .test = s->test,
+                                     .program = s->program,
+                                     .folder = folder,
+                                     .seed = seed},
+                     faults);
+    free(faults);
+}
+
+// Adds the nodes' states, which take a second run of the same seed. Returns
+// false if they cannot be written.
+static bool add_states(const struct seeds *s, uint64_t seed,
+                       const struct trial *trial, const char *folder)
+{
+    if (trial->verdict != VERDICT_TIMEOUT)
+        return states_add(s, seed, folder);
+    fputs("the page has no states, since the run has timed out\n", stderr);
+    return true;
+}
+
+// Writes the page, and the files in `folder` from which it is drawn. Returns
+// false if any part is missing.
+static bool write_page(const struct seeds *s, uint64_t seed,
+                       const struct trial *trial, const char *folder)
+{
+    // The *focus* file says what matters in a run. FOCUS_SHOWN raises the
+    // page's limits on its rows and its size, so that it shows more of the run.
+    struct focus focus = {.count = 0};
+    focus_add(&focus, FOCUS_SHOWN, slice_text(""));
+    if (trial->verdict == VERDICT_PASS)
+        focus_add(&focus, FOCUS_PASSED, slice_text(""));
+    focus_save(&focus, folder);
+    if (!add_states(s, seed, trial, folder))
+        return false;
+    if (s->searched && !write_offers(s, folder))
+        return false;
+    if (!seeds_describe(s, seed, trial, folder))
+        return false;
+    if (s->searched || trial->verdict == VERDICT_PASS)
+        write_commands(s, seed, folder);
+    kept_draw(s->program, folder, NULL, true);
+    return true;
 }
 
 // Draws the last run, which was saved in `folder`, and prints its outcome.
@@ -125,23 +194,8 @@ static void write_offers(const struct seeds *s, const char *folder)
 static int draw_page(struct seeds *s, uint64_t seed, const struct trial *trial,
                      const char *folder)
 {
-    // The page is drawn from files in `folder`, so these are written first. The
-    // *focus* file says what matters in a run. FOCUS_SHOWN raises the page's
-    // limits on its rows and its size, so that it shows more of the run.
-    struct focus focus = {.count = 0};
-    focus_add(&focus, FOCUS_SHOWN, slice_text(""));
-    if (trial->verdict == VERDICT_PASS)
-        focus_add(&focus, FOCUS_PASSED, slice_text(""));
-    focus_save(&focus, folder);
-    // The page also shows the nodes' states, which take a second run of the
-    // same seed. After a timeout, that run would time out too.
-    if (trial->verdict != VERDICT_TIMEOUT)
-        states_add(s, seed, folder);
-    if (s->searched)
-        write_offers(s, folder);
-
     char *page = xasprintf("%s/page.html", folder);
-    bool drawn = seeds_draw(s, seed, trial, folder) && access(page, F_OK) == 0;
+    bool drawn = write_page(s, seed, trial, folder) && access(page, F_OK) == 0;
     if (trial->message != NULL)
         printf("%.*s\n", (int)strcspn(trial->message, "\n"), trial->message);
     bool occurred = check_faults_occurred(s);

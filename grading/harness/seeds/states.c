@@ -86,18 +86,26 @@ static bool collect_parallel_run(const char *path, uint64_t *hash)
 
 // Adds the states to the saved run in `folder`, and makes the state run first
 // if necessary. Deletes them again unless that run's hash is `real_hash`.
-static void add_if_same_run(const struct seeds *s, uint64_t seed,
+// Returns false, after a message, if they could not be written.
+static bool add_if_same_run(const struct seeds *s, uint64_t seed,
                             const char *folder, uint64_t real_hash)
 {
     char *path = xasprintf("%s/log/.states", folder);
     uint64_t state_hash = 0;
     if (!collect_parallel_run(path, &state_hash))
         state_hash = run_for_states(*s, seed, path);
-    if (state_hash != real_hash && remove(path) == 0)
+    bool is_written = access(path, F_OK) == 0;
+    if (!is_written)
+        fprintf(stderr,
+                "cannot write the nodes' states to %s (permission denied, or "
+                "disk full?)\n",
+                path);
+    else if (state_hash != real_hash && remove(path) == 0)
         fputs("the page has no states: a Status handler crashes or changes its "
               "node, or the run does not repeat\n",
               stderr);
     free(path);
+    return is_written;
 }
 
 bool states_are_wanted(const struct trial *trial)
@@ -107,9 +115,9 @@ bool states_are_wanted(const struct trial *trial)
 }
 
 // For callers that have just made the real run with `s`, which has its record.
-void states_add(const struct seeds *s, uint64_t seed, const char *folder)
+bool states_add(const struct seeds *s, uint64_t seed, const char *folder)
 {
-    add_if_same_run(s, seed, folder, s->record->hash);
+    return add_if_same_run(s, seed, folder, s->record->hash);
 }
 
 // For check/unit.c, after it has made the real run of an ordinary test.

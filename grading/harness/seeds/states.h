@@ -23,8 +23,8 @@
 
 struct seeds; // a test's settings, and the record of its last run (seeds.h)
 
-// Makes the coming run write its states to `path`. Call it in the run's own
-// process.
+// Makes the coming run write its states to `path`, which it borrows. Call it in
+// the run's own process. If they cannot all be written, no file is left.
 void states_record_to(const char *path);
 
 // Whether a run deserves a second run for its states: it has failed quickly,
@@ -32,8 +32,9 @@ void states_record_to(const char *path);
 bool states_are_wanted(const struct trial *trial);
 
 // Repeats the last run of `s`, and adds its states to `folder`, the directory
-// in which that run was saved.
-void states_add(const struct seeds *s, uint64_t seed, const char *folder);
+// in which that run was saved. Returns false, after a message, if they cannot
+// be written there.
+bool states_add(const struct seeds *s, uint64_t seed, const char *folder);
 
 // Repeats a test that check/unit.c has run in `folder`, and adds its states
 // there. Does nothing unless the test has a cluster and states_are_wanted. It

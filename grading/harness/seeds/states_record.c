@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include "common/rpc/server.h"
 #include "common/runtime/random.h"
@@ -30,6 +31,7 @@ enum {
     DETAIL_FIELD = 15,
 };
 
+static const char *file_path;
 static int file_fd = -1;
 static ssize_t file_bytes;
 
@@ -39,7 +41,8 @@ static struct {
     bool has_last_note; // "dead" or "unknown" is written, so no entry follows
 } incarnations[INCARNATIONS_MAX];
 
-// Appends one entry. It is not buffered, since a run may crash at any time.
+// Appends one entry. It is not buffered, since a run may crash at any time. A
+// file that lacks an entry would show wrong states, so it is removed.
 static void write_entry(const struct process *node, const char *package,
                         const char *service, void *bytes, size_t size)
 {
@@ -48,7 +51,10 @@ static void write_entry(const struct process *node, const char *package,
              sim_now_ns(), node->self.name, package[0] != '\0' ? package : ".",
              service, size);
     struct iovec parts[] = {{line, strlen(line)}, {bytes, size}};
-    file_bytes += writev(file_fd, parts, 2);
+    ssize_t written = writev(file_fd, parts, 2);
+    if (written != (ssize_t)(strlen(line) + size))
+        unlinkat(AT_FDCWD, file_path, 0);
+    file_bytes += written;
 }
 
 // One call of a service's Status method.
@@ -131,6 +137,7 @@ static void record_node(struct process *node)
 
 void states_record_to(const char *path)
 {
+    file_path = path;
     file_fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
     if (file_fd >= 0)
         sim_on_change = record_node;

@@ -96,6 +96,27 @@ static void add_entry(struct facts *facts, const char *line)
     append(facts, entry);
 }
 
+// After the test's action "end", the harness stops all nodes, and logs no
+// action for that. Their ends would pass for effects of an earlier action, so
+// this removes them.
+static void drop_final_stops(struct facts *facts)
+{
+    bool has_ended = false;
+    size_t count = 0;
+    for (size_t i = 0; i < facts->count; i++) {
+        struct fact entry = facts->all[i];
+        if (entry.kind == FACT_STEP && strcmp(entry.text, "end") == 0)
+            has_ended = true;
+        else if (entry.kind == FACT_STEP && strcmp(entry.text, "heal") != 0)
+            has_ended = false; // a further cluster, or a node's own failure
+        if (has_ended && entry.kind == FACT_DEAD)
+            free(entry.text);
+        else
+            facts->all[count++] = entry;
+    }
+    facts->count = count;
+}
+
 void facts_load(struct facts *facts, const char *dir, const struct story *story)
 {
     *facts = (struct facts){.count = 0};
@@ -113,6 +134,7 @@ void facts_load(struct facts *facts, const char *dir, const struct story *story)
     }
     free(line);
     fclose(file);
+    drop_final_stops(facts);
     // The times in log/harness count from the beginning of the test. Move them
     // to the clock of the nodes' events.
     int64_t beginning =

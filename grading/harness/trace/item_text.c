@@ -14,14 +14,32 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/trace/evidence.h"
 #include "grading/harness/trace/page_private.h"
 
 enum {
     TEXT_BYTES = 1200, // a longer message is truncated
 };
 
-// Returns the label, such as "A" or "#154", of the operation for which the
-// item's call was made, or "".
+// Returns whether the request `sent` only prepares the operation `op`, as one
+// for the current view does: it lacks the key, which another request of the
+// operation has.
+static bool is_lookup(const struct timeline *run, const struct subject *op,
+                      const struct item *sent)
+{
+    struct evidence keys;
+    evidence_read_keys(&keys, &run->focus);
+    if (evidence_has(&keys, run, (size_t)(sent - run->items)))
+        return false;
+    for (size_t i = 0; i < run->call_count; i++)
+        if (run->calls[i].op == op &&
+            evidence_has(&keys, run, run->calls[i].send))
+            return true;
+    return false;
+}
+
+// Returns the label, such as "A" or "#154", of the operation that the item's
+// call is an attempt of, or "".
 //
 // run->focus lists what the failed check was about (check/focus.h). A labeled
 // operation takes two entries there. The first, `op`, has its client's name and
@@ -37,7 +55,7 @@ static const char *label_of(const struct timeline *run, const struct item *item)
         const struct subject *op = &run->focus.all[i - 1];
         if (op[1].kind == FOCUS_LABEL && strcmp(op->text, caller) == 0 &&
             op->from_ns <= sent->time_ns && sent->time_ns < op->until_ns)
-            return op[1].text;
+            return is_lookup(run, op, sent) ? "" : op[1].text;
     }
     return "";
 }

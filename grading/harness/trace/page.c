@@ -99,12 +99,17 @@ static void put_script(const struct page *page, struct slice script)
             (const char *)script.data);
 }
 
-// Writes the changes of the nodes' states, and the script that shows them.
+// Writes the changes of the nodes' states, and the script that shows them. A
+// graded run has no states, and its report would refuse to run that script.
 static void put_states(const struct page *page, const char *dir)
 {
     fputs("<script type=\"application/json\" id=changes>", page->out);
     state_log_print(page, dir);
     fputs("</script>\n", page->out);
+    FILE *log = timeline_open(dir, "log/.states");
+    if (log == NULL)
+        return;
+    fclose(log);
     put_script(page, TEXT_OF(states_js));
 }
 

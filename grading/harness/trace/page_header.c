@@ -68,16 +68,19 @@ static void put_rule(FILE *out, const char *dir)
     free(rule);
 }
 
-// Embeds the linearizability checker's page, if there is one, in a frame.
+// Embeds the linearizability checker's page, if there is one, in a frame. The
+// header has no room for it, so a button lays it over the whole page.
 static void put_history(FILE *out, const char *dir)
 {
     char *html = timeline_read_file(dir, "log/history.html");
     if (html[0] != '\0') {
-        fputs("<details><summary>why the history is not linearizable"
-              "</summary><iframe sandbox title=\"the history\" srcdoc=\"",
+        fputs("<button popovertarget=history>why the history is not "
+              "linearizable</button><div popover id=history>"
+              "<button popovertarget=history autofocus>back to the diagram"
+              "</button><iframe sandbox title=\"the history\" srcdoc=\"",
               out);
         words_xml(out, html);
-        fputs("\"></iframe></details>\n", out);
+        fputs("\"></iframe></div>\n", out);
     }
     free(html);
 }

@@ -44,30 +44,62 @@ function describe({ kind, who, value }) {
 }
 
 // Adds a link that reruns the test with the chosen faults before `fault`, and then those in `added`: [fault] to add it,
-// or [] to undo it. A fault changes all that follows it, so later faults are dropped. The link's query lists the
-// faults, and its fragment keeps the selected row.
+// or [] to undo it. A fault changes all that follows it, so later faults are dropped, and the link says so. Its query
+// lists the faults, and its fragment has the item to select.
 function addLink(parent, words, fault, added) {
-    const line = add(parent, isSteered ? "a" : "code", isSteered ? words : fault.text, "fault");
+    if (!isSteered) {
+        add(parent, "code", fault.text, "fault");
+        return;
+    }
     const kept = chosen.filter((f) => orderOf(f) < orderOf(fault));
-    line.href = `?${encodeURIComponent([...kept, ...added].map((f) => f.text).join(";"))}#v${view()}-${selected ?? 0}`;
+    const dropped = chosen.filter((f) => f !== fault && !kept.includes(f)).length;
+    const also = dropped === 0 ? "" : ` (also removes ${dropped === 1 ? "the later fault" : `${dropped} later faults`})`;
+    const line = add(parent, "a", words + also, "fault");
+    // The new run has the same items up to the fault, and others after it.
+    const item = Math.min(selected ?? 0, offers[orderOf(fault)]?.event?.i ?? Infinity);
+    line.href = `?${encodeURIComponent([...kept, ...added].map((f) => f.text).join(";"))}#v${view()}-${item}`;
 }
 
-// Returns whether the offer belongs to `related`, which has all events of one call, or one event of another kind.
-// A fault of a node belongs to the event `offer.after`, which is set at the end of this file. A fault of a link belongs
-// to the call with the same caller, server and method that has an event at the fault's time (`us`).
-function concerns(offer, related) {
-    const [nodeOrLink, method] = offer.who.split(":");
-    const [from, to] = nodeOrLink.replace(/'\d+|\.reply$/g, "").split(">");
-    if (to === undefined) return related.includes(offer.after);
-    const pair = [data.nodes[related[0].node], related[0].to];
-    return pair[0] === from && pair[1] === to && (!method || method === related[0].method) &&
-        related.some((e) => e.us === offer.us);
+// --- Where a fault would strike ---
+
+// Returns where to look for an offer's event: the `node` that has it, a test whether an event `fits` the fault's link
+// and method, and the `kinds` of events that occur at the fault's own time.
+function siteOf(offer) {
+    const [place, detail = ""] = offer.who.split(":");
+    const [first, server] = place.replace(/'\d+|\.reply$/g, "").split(">");
+    const replies = ["reply", "lost_reply"];
+    if (server === undefined) {
+        const [, point, method] = /^(before-the-handler|after-the-.*reply)-of-(.*)/.exec(detail) ?? [];
+        if (!point) return { node: first, fits: () => true, kinds: [] }; // such as a write to the disk
+        const fits = (e) => e.to === first && e.method === method;
+        return { node: first, fits, kinds: point === "before-the-handler" ? ["receive"] : replies };
+    }
+    const fits = (e) => e.to === server && data.nodes[events.get(e.call)?.node] === first && (!detail || e.method === detail);
+    if (detail) return { node: server, fits, kinds: ["receive", "lost_request", "late"] };
+    return place.endsWith(".reply") ? { node: server, fits, kinds: replies } : { node: first, fits, kinds: ["send"] };
 }
+
+// Sets each offer's `event`. Several calls may pass one place at the same time, and their offers are then in the same
+// order as their events. A fault without an event of its own gets the node's last fitting one.
+function placeOffers() {
+    const ofNode = new Map(data.nodes.map((name, n) => [name, data.events.filter((e) => e.node === n)]));
+    const counts = new Map();
+    for (const offer of offers) {
+        const moment = `${offer.us} ${offer.kind} ${offer.who} ${offer.value}`;
+        const earlier = counts.get(moment) ?? 0;
+        counts.set(moment, earlier + 1);
+        const { node, fits, kinds } = siteOf(offer);
+        const past = (ofNode.get(node) ?? []).filter((e) => e.us <= offer.us && fits(e));
+        offer.event = past.filter((e) => e.us === offer.us && kinds.includes(e.kind))[earlier] ?? past.at(-1);
+    }
+}
+
+// --- The panel and the header ---
 
 // Adds the faults that are possible at an event to the side panel.
 function addOffers(e) {
     const related = e.call === undefined ? [e] : data.events.filter((o) => o.call === e.call);
-    const possible = offers.filter((o) => concerns(o, related) && !chosen.some((f) => f.text === o.text));
+    const possible = offers.filter((o) => related.includes(o.event) && !chosen.some((f) => f.text === o.text));
     if (possible.length === 0) {
         if (isSteered) add(panel, "p", "To add a fault, select a message below “from here on faults may occur”.", "dim");
         return;
@@ -78,20 +110,25 @@ function addOffers(e) {
     for (const offer of possible) addLink(box, describe(offer), offer, [offer]);
 }
 
+// Adds the link that saves the run. The trace's first comment has the command that replays it, which must name the
+// saved file instead of the original.
+function addSaveLink(parent) {
+    const text = traceText.replace(/^(#.* make replay.* FILE=).*\/run\.trace/m, "$1run.trace");
+    Object.assign(add(parent, "a", "save this run"), { download: "run.trace", href: URL.createObjectURL(new Blob([text])) });
+    add(parent, "span", ` for ${/make replay.*/.exec(text)} (GDB=1: in gdb)`, "dim");
+}
+
 // page.js sends this event once the whole page has loaded.
 document.addEventListener("complete", () => {
-    // A fault of a single node is offered at that node's event with the same time and method, or else at its last
-    // event before the fault.
-    const ofNode = new Map(data.nodes.map((name, n) => [name, data.events.filter((e) => e.node === n)]));
-    for (const offer of offers) {
-        const own = ofNode.get(offer.who.split(":")[0]) ?? [];
-        offer.after = own.find((e) => e.us === offer.us && offer.who.endsWith(e.method)) ?? own.findLast((e) => e.us <= offer.us);
-    }
-    // The header lists the chosen faults, each with a link that undoes it.
+    placeOffers();
+    // The header lists the chosen faults, each with a link that undoes it. The links follow the selected row.
     const box = add(document.querySelector("header"), "div", "", "chosen");
-    for (const fault of chosen) addLink(box, `undo ${fault.text}`, fault, []);
-    Object.assign(add(box, "a", "save this run"), { download: "run.trace", href: URL.createObjectURL(new Blob([traceText])) });
-    add(box, "span", " for make replay FILE=run.trace (GDB=1: in gdb)", "dim");
+    const list = add(box, "div", "");
+    panels.push(() => {
+        list.replaceChildren();
+        for (const fault of chosen) addLink(list, `undo ${fault.text}`, fault, []);
+    });
+    addSaveLink(box);
     // A passing run has no failure to open at, so it opens at the first call that can get a fault.
     if (document.querySelector(".passes")) data.failure = data.events.find((e) => e.method && e.us >= offers[0]?.us)?.i ?? 0;
     panels.push(addOffers);

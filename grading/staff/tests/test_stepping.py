@@ -8,22 +8,23 @@ import random
 import re
 import runpy
 import shutil
-import signal
 import subprocess
 import urllib.parse
 from pathlib import Path
 
 import pytest
 
-from grading.staff.tests.builders import changes_of, copy_tree, on_terminal, run, show
-from grading.support import suites, workbench
+from grading.staff.tests import lab2_runs
+from grading.staff.tests.builders import changes_of, on_terminal, run, show
+from grading.staff.tests.lab2_runs import PAUSE, TAKEOVER, WORLD, edited
+from grading.support import suites
 from handout import texts
-from handout.manual import website
 
 pytestmark = pytest.mark.slow
-WORLD = "three servers, one client after the other"
-PAUSE = "pause s1:before-the-handler-of-KeyValue.Append #1 = 300"
-TAKEOVER = "lab2 sim: the backup takes over"
+
+
+def again_of(page):
+    return html.unescape(re.search(r"again +(.*)", page)[1])
 
 
 # --- States ------------------------------------------------------------------
@@ -47,6 +48,26 @@ def test_states_leave_the_hash_alone(source, out):
         )
         assert plain.count('"hash"') == seeds and plain == read
         assert re.match(rb"\d+ ", Path(out).read_bytes())
+
+
+@pytest.mark.parametrize("where", [".", "lab2-pbservice"])
+def test_a_shown_run_has_states_commands_and_times_in_order(where):
+    page = show(2, TAKEOVER, "SIM=1", "SEED=1", cwd=where)
+    assert "PRIMARY" in str(changes_of(page))
+    text = page.read_text()
+    times = re.findall(r"class=time[^>]*>([\d.]+)", text.split('"view v2"')[1])
+    assert len(times) > 20 and times == sorted(times, key=float)
+    page.unlink()
+    run("sh", "-c", again_of(text), cwd=where).check_returncode()
+    assert page.exists()
+
+
+def test_a_page_whose_states_cannot_be_written_is_an_error(tmp_path):
+    show(2, TAKEOVER, "SIM=1")
+    program = f"{suites.OUT}/tests/lab2-pbservice/pb_cluster_test-sim"
+    script = f'ln -s missing/file "$SIM_KEPT/.states-$$" && exec {program}'
+    done = run("sh", "-c", script, SIM_SHOW="0", SIM_KEPT=str(tmp_path))
+    assert done.returncode == 1 and "cannot write the nodes' states" in done.stderr
 
 
 def test_fault_pages_of_the_first_releases_open(out):
@@ -92,30 +113,9 @@ def test_bad_requests_are_refused(test, faults, words):
 # --- Failures ----------------------------------------------------------------
 
 
-@contextlib.contextmanager
-def edited(path, pattern, replacement):
-    text = path.read_text()
-    new, count = re.subn(pattern, replacement, text, count=1, flags=re.S)
-    assert count == 1
-    path.write_text(new)
-    try:
-        yield
-    finally:
-        path.write_text(text)
-
-
 @pytest.fixture(scope="module")
 def broken(tmp_path_factory):
-    """A copy of the tree whose backup does not apply what it acknowledges."""
-    tree = tmp_path_factory.mktemp("broken")
-    copy_tree(tree, "[02]")
-    with edited(
-        tree / "lab2-pbservice/forward.c",
-        r"(void handle_forward.*?)group_commit_apply_locked\([^;]*",
-        r"\1(void)0",
-    ):
-        yield tree
-    workbench.remove(str(tree))
+    yield from lab2_runs.broken_tree(tmp_path_factory.mktemp("broken"))
 
 
 def test_the_first_view_shows_a_lost_put(broken):
@@ -154,6 +154,12 @@ def test_history_and_diagram_use_the_same_clock(broken):
         (broken / page).read_text(),
     )
     assert abs(float(failed[1]) - int(time)) < 2
+
+
+def test_only_an_operations_own_calls_have_its_label(broken):
+    page = lab2_runs.stale_read(broken).read_text()
+    labeled = set(re.findall(r"c\d+ asks (\w+): \w+ [A-Z]\b", page))
+    assert "asks views: Get" in page and labeled and "views" not in labeled
 
 
 def lead_of(tree, test, *more):
@@ -242,6 +248,18 @@ def test_the_page_is_of_the_repetition_that_is_shown(broken):
     )
 
 
+def test_a_chosen_failure_is_repeated_after_another_run(broken):
+    first = show(2, WORLD, f"FAULTS={PAUSE}", cwd=broken).read_text()
+    assert "This run passes" in show(2, WORLD, cwd=broken).read_text()
+    assert "the run fails" in run("sh", "-c", again_of(first), cwd=broken).stdout
+
+
+def test_a_search_keeps_what_the_nodes_printed(broken):
+    said = run("make", "search", "LAB=2", f"T={WORLD}", cwd=broken).stdout
+    trace = broken / re.search(r"FILE=(\S+)", said)[1]
+    assert "primary" in (trace.parent / "log/nodes").read_text()
+
+
 def test_a_test_keeps_what_a_search_has_saved(broken):
     said = run("make", "search", "LAB=2", f"T={WORLD}", cwd=broken).stdout
     trace = broken / re.search(r"FILE=(\S+)", said)[1]
@@ -278,23 +296,7 @@ def test_a_terminal_is_quiet(broken):
 
 @pytest.fixture(scope="module")
 def address():
-    with subprocess.Popen(
-        suites.dying_with_us(["make", "steer", "LAB=2", f"T={WORLD}"]),
-        text=True,
-        env=suites.environment(),
-        stdout=subprocess.PIPE,
-        start_new_session=True,
-    ) as server:
-        try:
-            yield next(
-                line.split()[1] for line in server.stdout if line.startswith("open ")
-            )
-        finally:
-            server.terminate()  # only make, not its children
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                server.wait(30)
-            with pytest.raises(ProcessLookupError):
-                os.killpg(server.pid, signal.SIGINT)
+    yield from lab2_runs.steered(WORLD)
 
 
 @pytest.mark.parametrize(
@@ -352,136 +354,3 @@ def test_a_killed_server_leaves_no_directory(tmp_path):
     assert subprocess.call(command, env=suites.environment(T=WORLD)) == 1
     kept = Path((tmp_path / "kept").read_text())
     assert kept.is_absolute() and not kept.exists()
-
-
-def text_of(browser, selector):
-    return browser.find_element("css selector", selector).get_property("innerText")
-
-
-def select(browser, words):
-    browser.find_element(
-        "xpath",
-        f"//section[@class='view v1']//*[@class='what']"
-        f"[contains(., '{words}')]/../*[@class='time']",
-    ).click()
-
-
-@pytest.mark.browser
-def test_a_user_can_select_an_event_add_a_fault_and_go_back(browser, address, out):
-    browser.get(address)
-    select(browser, "c2 asks s1: Append")
-    assert "PRIMARY\tBACKUP\tIDLE" in text_of(browser, ".states")
-    browser.find_element("partial link text", "pause s1 for 300 ms b").click()
-    assert "undo pause s1" in text_of(browser, ".chosen")
-    select(browser, "stale: true")
-    assert re.search(r"state\t\w+\tPRIMARY\t", text_of(browser, ".states"))
-    assert browser.find_elements("css selector", "[data-role='primary 3']")
-    Path(out).write_text(browser.execute_script("return traceText"))
-    assert "\nthe same run" in "\n" + run("build/debug/bin/sim", "--replay", out).stdout
-    browser.back()
-    assert "undo" not in text_of(browser, ".chosen")
-    assert "stale: true" not in text_of(browser, ".v1")
-    assert "c2 asks s1" in text_of(browser, "#panel h2")
-
-
-@pytest.mark.browser
-def test_shortcuts_can_be_turned_off_and_leave_enter_to_controls(browser):
-    browser.get(show(2, WORLD).as_uri())
-    views, selected = browser.find_element("id", "views"), "return selected"
-    first = browser.execute_script(selected)
-    views.send_keys("n")
-    second = browser.execute_script(selected)
-    assert second > first and " ms: " in text_of(browser, "[role=status]")
-    browser.find_element("id", "letters").send_keys(" ")
-    views.send_keys("n")
-    assert browser.execute_script(selected) == second
-    browser.find_element("css selector", "header summary").send_keys("\n")
-    assert browser.find_elements("css selector", "header details[open]")
-
-
-@pytest.mark.browser
-def test_a_narrow_toolbar_scrolls_to_the_chosen_view(browser):
-    browser.get(show(2, WORLD).as_uri())
-    right_edge = browser.execute_script(
-        "document.querySelector('.bar').style = 'width: 200px; flex-wrap: nowrap;"
-        " overflow-x: auto; white-space: nowrap; box-sizing: border-box';"
-        "byId('w2').click();"
-        "return byId('w2').labels[0].getBoundingClientRect().right"
-    )
-    assert right_edge < 201
-
-
-@pytest.mark.browser
-@pytest.mark.parametrize(
-    "scenario",
-    [(2, WORLD, f"FAULTS={PAUSE}"), (4, "txn sim: an abandoned transaction releases")],
-    ids=["few nodes", "many nodes"],
-)
-def test_the_side_panel_hides_no_line_on_a_laptop(browser, scenario):
-    browser.execute_cdp_cmd(
-        "Emulation.setDeviceMetricsOverride",
-        {"width": 1280, "height": 900, "deviceScaleFactor": 1, "mobile": False},
-    )
-    browser.get(show(*scenario, "SEED=1").as_uri())
-    hidden = browser.execute_script(
-        "const lines = [...document.querySelectorAll('.v1 .what')];"
-        "const svg = lines[0].ownerSVGElement;"
-        "const room = Math.min(svg.clientWidth, byId('views').clientWidth);"
-        "return lines.filter(e => e.getBBox().x + e.getBBox().width > room)"
-        ".map(e => e.textContent)"
-    )
-    browser.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
-    assert hidden == []
-
-
-@pytest.mark.browser
-def test_the_page_shows_two_raft_leaders_and_their_logs(browser):
-    browser.get(show("3-raft", "the leader is cut off").as_uri())
-    select(browser, "replies to c2")
-    assert "leader\tfollower\tleader" in text_of(browser, ".states")
-    assert "s1\t1\t1\t1\t\ns2\t1\t1\t2\t2" in text_of(browser, ".log-boxes")
-
-
-@pytest.mark.browser
-def test_html_in_states_is_escaped(browser, out):
-    shutil.copytree(show(2, WORLD).parent, out)
-    name = b"</script><img src=x>"
-    view = b"\x12%c\x12%c%s" % (len(name) + 2, len(name), name)
-    Path(out, "log/.states").write_bytes(
-        b"0 <img> pb ServerInspect %d\n%s" % (len(view), view)
-    )
-    run("build/debug/bin/trace", out, "--page", f"{out}/page.html")
-    browser.get(f"file://{out}/page.html")
-    assert name.decode() in text_of(browser, ".states")
-    assert not browser.find_elements("tag name", "img")
-
-
-@pytest.mark.browser
-def test_ten_thousand_events_stay_usable(browser):
-    browser.get(show(4, "txn sim: transfers while servers crash").as_uri())
-    assert browser.execute_script("return rows().flatMap(itemsOf).length") >= 10000
-    browser.execute_cdp_cmd("Performance.enable", {"timeDomain": "threadTicks"})
-    browser.find_element("tag name", "body").send_keys("n" * 5)
-    assert browser.execute_script("return itemOf(rows()[5]) === selected")
-    used = {
-        each["name"]: each["value"]
-        for each in browser.execute_cdp_cmd("Performance.getMetrics", {})["metrics"]
-    }
-    print("seconds of processor time for a key:", used["TaskDuration"] / 5)
-    assert used["TaskDuration"] / 5 < 0.5
-
-
-@pytest.mark.browser
-def test_the_site_is_searched_without_a_server(browser, scratch):
-    site = website.render(
-        {"README.md": b"# A\n", "docs/learn/b.md": b"# B\n\nA quorum.\n"},
-        "t",
-        Path(scratch),
-    )
-    browser.get((site / "index.html").as_uri())
-    browser.implicitly_wait(30)
-    browser.find_element("name", "query").send_keys("quorum")
-    assert "learn/b.html" in browser.find_element(
-        "css selector", ".md-search-result__link"
-    ).get_attribute("href")
-    browser.implicitly_wait(0)
