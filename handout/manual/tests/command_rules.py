@@ -1,4 +1,5 @@
-"""Finds the commands of the manual, and the rule of commands.txt for each."""
+"""Finds the commands of the manual, and the rule for each: in learn.txt for the pages
+of docs/learn/, and in commands.txt for the others."""
 import re
 import subprocess
 from pathlib import Path
@@ -10,12 +11,21 @@ from handout.manual import markdown
 HERE = Path(__file__).parent
 IN_BLOCK = re.compile(r"[a-z.][\w./-]*( .*[^,])?")  # not a row of a CSV file
 # `make TARGET` alone only mentions a target. The pages of `make help` run it.
-IN_TEXT = re.compile(r"(\w+=\S+ )*(make \S+|grading/\S+|course-grade|linear) .+")
-RULES = [
-    [line.split()[0], *re.split(r" +=> +", line.split(maxsplit=1)[1])]
-    for line in re.sub(r"\n +", " ", (HERE / "commands.txt").read_text()).splitlines()
-    if line[:1].isalpha()
-]
+IN_TEXT = re.compile(r"(\w+=\S+ )*(make \S+|grading/\S+|course-grade|linear|find) .+")
+LEARN = "docs/learn/"
+
+
+def rules_in(name):
+    lines = re.sub(r"\n +", " ", (HERE / name).read_text()).splitlines()
+    return [
+        [line.split()[0], *re.split(r" +=> +", line.split(maxsplit=1)[1])]
+        for line in lines
+        if line[:1].isalpha()
+    ]
+
+
+RULES = rules_in("commands.txt")
+LEARN_RULES = rules_in("learn.txt")
 
 
 def commands_in(text):
@@ -33,12 +43,24 @@ def commands_in(text):
             )
 
 
+def add_mentioned_targets(found):
+    """Adds each `make TARGET` that docs/learn/ mentions, but never shows in full."""
+    learn = [page for page in found if page.startswith(LEARN)]
+    shown = {" ".join(each.split()[:2]) for page in learn for each in found[page]}
+    for page in learn:
+        for span in markdown.code(Path(TOP, page).read_text()):
+            if re.fullmatch(r"make( [a-z-]+)?", span) and span not in shown:
+                found[page].append(span)
+                shown.add(span)
+
+
 def pages():
     found = {
-        path: commands_in(Path(TOP, path).read_text())
+        path: list(commands_in(Path(TOP, path).read_text()))
         for path in record.sources(TOP)
         if re.fullmatch(r"README\.md|docs/.*\.md", path)
     }
+    add_mentioned_targets(found)
     listed = subprocess.check_output(["grading/make/help", "--all"], cwd=TOP, text=True)
     for whom, rows in re.findall(r"For (\w+):\n((?:  .*\n)+)", listed):
         found[f"help/{whom}"] = [
@@ -58,7 +80,7 @@ def rule_of(page, command):
     return next(
         (
             rule
-            for rule in RULES
+            for rule in (LEARN_RULES if page.startswith(LEARN) else RULES)
             if any(
                 re.fullmatch(rule[1], each)
                 for each in (command, f"{Path(page).stem}: {command}")

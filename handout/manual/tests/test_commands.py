@@ -2,10 +2,12 @@
 
 Each page gets a new clone, and a page for students a new handout, below a path
 with a blank and an apostrophe. One shell runs its commands in order, as
-commands.txt says. With FULL=1 in the environment, the slow ones run too.
+commands.txt or learn.txt says. With FULL=1 in the environment, the slow ones run too,
+and each page of docs/learn/ is repeated in a lab's directory.
 Only the first page compiles everything: each clone inherits the last one's objects.
 """
 import os
+import re
 import shlex
 import subprocess
 import tempfile
@@ -15,18 +17,38 @@ import pytest
 from grading.support import record, suites, workbench
 from handout.labs import TOP
 from handout.manual.tests import FULL
-from handout.manual.tests.command_rules import HERE, PAGES, RULES, commands_in, rule_of
+from handout.manual.tests.command_rules import (
+    HERE,
+    LEARN,
+    LEARN_RULES,
+    PAGES,
+    RULES,
+    commands_in,
+    rule_of,
+)
 
 LIMIT_S = 3600  # for a page
 # Below build/. A page must link the programs that it starts itself.
 INHERITED = ["gen", "debug", "release", "course"]
 PROGRAMS = ["debug/bin", "release/bin"]
+ALWAYS_IN_LAB = "docs/learn/stepping.md"  # also without FULL
+ABOUT_LAB_1 = ["docs/learn/points.md", "docs/learn/testing.md"]  # the others: lab 0
+PATH_FROM_TOP = re.compile(r"(?<=[ =])(?=(grading|build|lab1-mapreduce|\.\.)/)")
+# Finds a helper of commands.sh, or a program, that looks at a command's result.
+CHECKS_RESULT = re.compile(
+    r"\b(says|prints|passes|draws|serves|replay|grep|cmp|test -)"
+)
 
 
-def planned(page):
+def from_lab(command):
+    """Returns the command as it is typed in a lab's directory."""
+    return PATH_FROM_TOP.sub("../", f" {command}").lstrip()
+
+
+def planned(page, typed=str):
     """Pairs each command that runs in this mode with its script."""
     return [
-        (command, rule[2].replace("{}", command))
+        (typed(command), rule[2].replace("{}", typed(command)))
         for command in PAGES[page]
         for rule in [rule_of(page, command)]
         if rule[0] == "quick" or rule[0] == "slow" and FULL
@@ -37,10 +59,22 @@ def test_each_rule_is_about_a_command_of_the_manual():
     used = [rule_of(page, each) for page in PAGES for each in PAGES[page]]
     assert [
         rule
-        for rule in RULES
+        for rule in RULES + LEARN_RULES
         if rule not in used
         or len(rule) != 3
         or rule[0] not in ("quick", "slow", "step", "never")
+    ] == []
+
+
+def test_each_command_for_students_has_its_result_checked():
+    assert [
+        command
+        for page in PAGES
+        for command in PAGES[page]
+        for kind, _, script in [rule_of(page, command)]
+        if page.startswith(LEARN)
+        and kind != "never"
+        and not CHECKS_RESULT.search(script)
     ] == []
 
 
@@ -78,9 +112,13 @@ def test_the_commands_of_a_page_work(page, scratch, last_build):
     workbench.copy(TOP, f"{home}/course", record.sources(TOP))
     move_objects(last_build, f"{home}/course/build")
     script = [f". {shlex.quote(str(HERE))}/commands.sh || exit"]
-    if page.startswith(("docs/learn/", "help/students")):
+    if page.startswith((LEARN, "help/students")):
         script.append("in_handout || exit")
-    for command, form in planned(page):
+    steps = planned(page)
+    if page == ALWAYS_IN_LAB or page.startswith(LEARN) and FULL:
+        enter = f"in_lab {'lab1-mapreduce' if page in ABOUT_LAB_1 else 'lab0-echo'}"
+        steps += [(enter, enter), *planned(page, from_lab)]
+    for command, form in steps:
         script.append(
             f'echo "$SECONDS s: $" {shlex.quote(command)}\n{{ {form}\n}} || exit'
         )
