@@ -96,25 +96,27 @@ static void add_entry(struct facts *facts, const char *line)
     append(facts, entry);
 }
 
-// After the test's action "end", the harness stops all nodes, and logs no
-// action for that. Their ends would pass for effects of an earlier action, so
-// this removes them.
-static void drop_final_stops(struct facts *facts)
+// After the test's action "end", the harness stops all nodes, but logs no
+// action for that. Their ends would pass for effects of an earlier action, and
+// move it behind the nodes' last events. So this inserts an action before them,
+// with the time of the last one.
+static void add_final_stop(struct facts *facts)
 {
+    size_t first = facts->count;
+    while (first > 0 && facts->all[first - 1].kind == FACT_DEAD)
+        first--;
     bool has_ended = false;
-    size_t count = 0;
-    for (size_t i = 0; i < facts->count; i++) {
-        struct fact entry = facts->all[i];
-        if (entry.kind == FACT_STEP && strcmp(entry.text, "end") == 0)
-            has_ended = true;
-        else if (entry.kind == FACT_STEP && strcmp(entry.text, "heal") != 0)
-            has_ended = false; // a further cluster, or a node's own failure
-        if (has_ended && entry.kind == FACT_DEAD)
-            free(entry.text);
-        else
-            facts->all[count++] = entry;
-    }
-    facts->count = count;
+    for (size_t i = 0; i < first; i++)
+        has_ended |= facts->all[i].kind == FACT_STEP &&
+                     strcmp(facts->all[i].text, "end") == 0;
+    if (!has_ended || first == facts->count)
+        return;
+    struct fact stop = {.time_ns = facts->all[facts->count - 1].time_ns,
+                        .text = xstrdup("the nodes stop")};
+    append(facts, stop);
+    memmove(facts->all + first + 1, facts->all + first,
+            (facts->count - 1 - first) * sizeof stop);
+    facts->all[first] = stop;
 }
 
 void facts_load(struct facts *facts, const char *dir, const struct story *story)
@@ -134,7 +136,7 @@ void facts_load(struct facts *facts, const char *dir, const struct story *story)
     }
     free(line);
     fclose(file);
-    drop_final_stops(facts);
+    add_final_stop(facts);
     // The times in log/harness count from the beginning of the test. Move them
     // to the clock of the nodes' events.
     int64_t beginning =

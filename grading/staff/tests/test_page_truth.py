@@ -121,7 +121,7 @@ def check_messages(page, notes):
 def cuts_by_item(page, harness):
     """For each item, the links that are cut, as (caller, server)."""
     steps = [line.split(" ms  ", 1)[1] for line in harness.splitlines()]
-    assert steps == [
+    assert [*steps, "the nodes stop"] == [
         e["title"] for _, e in sorted(page.events.items()) if e["node"] is None
     ]
     active, cuts = [], {}

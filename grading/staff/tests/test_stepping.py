@@ -24,7 +24,7 @@ pytestmark = pytest.mark.slow
 
 
 def again_of(page):
-    return html.unescape(re.search(r"again +(.*)", page)[1])
+    return html.unescape(re.search(r"\n  again +(.*)", page)[1])
 
 
 # --- States ------------------------------------------------------------------
@@ -249,9 +249,12 @@ def test_the_page_is_of_the_repetition_that_is_shown(broken):
 
 
 def test_a_chosen_failure_is_repeated_after_another_run(broken):
-    first = show(2, WORLD, f"FAULTS={PAUSE}", cwd=broken).read_text()
-    assert "This run passes" in show(2, WORLD, cwd=broken).read_text()
-    assert "the run fails" in run("sh", "-c", again_of(first), cwd=broken).stdout
+    page = show(2, WORLD, f"FAULTS={PAUSE}", cwd=broken)
+    first, trace = page.read_text(), (page.parent / "run.trace").read_text()
+    assert "<h1 class=passes>" not in first
+    assert show(2, WORLD, cwd=broken) == page and page.read_text() != first
+    run("sh", "-c", again_of(first), cwd=broken).check_returncode()
+    assert (page.parent / "run.trace").read_text() == trace
 
 
 def test_a_search_keeps_what_the_nodes_printed(broken):
