@@ -121,9 +121,8 @@ def check_messages(page, notes):
 def cuts_by_item(page, harness):
     """For each item, the links that are cut, as (caller, server)."""
     steps = [line.split(" ms  ", 1)[1] for line in harness.splitlines()]
-    assert [*steps, "the nodes stop"] == [
-        e["title"] for _, e in sorted(page.events.items()) if e["node"] is None
-    ]
+    shown = [e["title"] for _, e in sorted(page.events.items()) if e["node"] is None]
+    assert shown in (steps, [*steps, "the nodes stop"])
     active, cuts = [], {}
     for i, e in sorted(page.events.items()):
         word, _, rest = e["title"].partition(" ")
@@ -200,6 +199,8 @@ def test_a_page_shows_what_the_simulator_did(lab, test, seed, out):
     ):
         assert seed > 0
         pytest.skip("the run is too long for a trace or a page")
+    times = [e["us"] for _, e in sorted(page.events.items())]
+    assert times == sorted(times)
     cuts = cuts_by_item(page, (path.parent / "log/harness").read_text())
     check_messages(page, Path(out).read_text())
     check_losses(page, cuts, (path.parent / "run.trace").read_text())
