@@ -26,6 +26,8 @@
 #include <valgrind/valgrind.h>
 #else
 #define RUNNING_ON_VALGRIND 0
+#define VALGRIND_MAP_IP_TO_SRCLOC(address, text)                               \
+    ((void)(address), (void)(text), 0)
 #define VALGRIND_STACK_REGISTER(from, to) 0
 #define VALGRIND_STACK_DEREGISTER(id) (void)(id)
 #endif

@@ -9,7 +9,7 @@ from typing import Iterator, NamedTuple
 
 import pytest
 
-from grading.staff.tests.builders import copy_tree, rows_of, screen_of
+from grading.staff.tests.builders import copy_tree, rows_of, run, screen_of
 from grading.support import workbench
 
 pytestmark = pytest.mark.slow
@@ -93,3 +93,9 @@ def test_a_use_after_free_shows_both_lines(
     ]
     assert re.search(".*".join(map(re.escape, in_order)), screen, re.DOTALL)
     assert rows_of(lines) <= ROWS_MAX
+
+
+@pytest.mark.long
+def test_valgrind_names_the_line_in_each_kind_of_test() -> None:
+    done = run("grading/staff/systems/valgrind-lines")
+    assert done.stdout.endswith("6 passed, 0 failed\n"), done.stdout + done.stderr
