@@ -246,6 +246,25 @@ int64_t process_id(const struct process *p)
     return p->id;
 }
 
+// Returns /proc/PID/status, which the caller frees, or NULL. Its size has no
+// useful limit, since it lists all of the user's groups.
+static char *read_status(const struct process *p)
+{
+    char name[64];
+    snprintf(name, sizeof name, "/proc/%d/status", (int)p->id);
+    FILE *file = fopen(name, "re");
+    if (file == NULL)
+        return NULL;
+    char *status = NULL;
+    size_t room = 0;
+    ssize_t size = getdelim(&status, &room, '\0', file);
+    fclose(file);
+    if (size > 0)
+        return status;
+    free(status);
+    return NULL;
+}
+
 // A line of /proc/PID/status in bytes: "RssAnon:    1234 kB"; -1: none.
 static int64_t status_bytes(const char *status, const char *key)
 {
@@ -257,15 +276,14 @@ int64_t process_memory(const struct process *p)
 {
     // More than a program has; a sanitizer's shadow memory is larger still.
     const int64_t shadow = INT64_C(1) << 40;
-    char status[4096];
-    char name[64];
-    snprintf(name, sizeof name, "/proc/%d/status", (int)p->id);
-    if (!read_text(name, status, sizeof status))
+    char *status = read_status(p);
+    if (status == NULL)
         return -1;
     int64_t anonymous = status_bytes(status, "\nRssAnon:"); // a zombie has none
     int64_t swapped = status_bytes(status, "\nVmSwap:");
-    if (anonymous < 0 || status_bytes(status, "\nVmSize:") >= shadow ||
-        RUNNING_ON_VALGRIND) // so does it
+    bool has_shadow = status_bytes(status, "\nVmSize:") >= shadow;
+    free(status);
+    if (anonymous < 0 || has_shadow || RUNNING_ON_VALGRIND)
         return -1;
     return anonymous + (swapped > 0 ? swapped : 0);
 }

@@ -1,5 +1,6 @@
 // process_test.c - children: how they are waited for, stopped and ended.
 #include <errno.h>
+#include <grp.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -302,10 +303,22 @@ START_TEST(a_child_that_survives_does_not)
 }
 END_TEST
 
+// /proc/PID/status lists the groups before the memory. Only root may set them.
+static void join_many_groups(void)
+{
+    gid_t groups[1000];
+    size_t count = sizeof groups / sizeof groups[0];
+    for (size_t i = 0; i < count; i++)
+        groups[i] = (gid_t)(60000 + i);
+    if (setgroups(count, groups) != 0)
+        ck_assert(errno == EPERM || errno == EINVAL); // a namespace lacks them
+}
+
 // The shell itself, so that its memory counts.
 START_TEST(memory_is_what_a_process_has_for_itself)
 {
     const int64_t mib = 1 << 20;
+    join_many_groups();
     struct process *p = shell("v=$(head -c 1000000 /dev/zero | tr '\\0' x); "
                               "v=$v$v$v$v$v$v$v$v; echo on; sleep 1000");
     wait_for_line("on");
