@@ -5,21 +5,30 @@
 
 #include "common/runtime/alloc.h"
 
-static const struct mr_app *const apps[] = {&app_wc, &app_index, &app_grep,
-                                            NULL};
+static const struct mr_app *const apps[] = {&app_wc, &app_index, &app_grep};
+
+// The linker's names for the two ends of the section that APP_REGISTER fills.
+// Both are NULL if no file uses it.
+#define OF_LINKER(name)                                                        \
+    __asm__(name) __attribute__((weak, visibility("hidden")))
+extern const struct mr_app *const added[] OF_LINKER("__start_mr_apps");
+extern const struct mr_app *const added_end[] OF_LINKER("__stop_mr_apps");
 
 const struct mr_app *app_find(const char *name)
 {
-    for (size_t i = 0; apps[i] != NULL; i++)
-        if (strcmp(apps[i]->name, name) == 0)
-            return apps[i];
+    for (size_t i = 0; app_at(i) != NULL; i++)
+        if (strcmp(app_at(i)->name, name) == 0)
+            return app_at(i);
     return NULL;
 }
 
 const struct mr_app *app_at(size_t i)
 {
-    size_t count = sizeof apps / sizeof apps[0] - 1;
-    return i < count ? apps[i] : NULL;
+    size_t count = sizeof apps / sizeof apps[0];
+    if (i < count)
+        return apps[i];
+    i -= count;
+    return i < (size_t)(added_end - added) ? added[i] : NULL;
 }
 
 char *app_check(const struct mr_app *app, const char *arg)

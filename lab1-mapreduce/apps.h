@@ -10,6 +10,12 @@ extern const struct mr_app app_wc;    // app_wc.c
 extern const struct mr_app app_index; // app_index.c
 extern const struct mr_app app_grep;  // app_grep.c
 
+// Adds an application to the program. Write it in a new file, below the
+// definition: `APP_REGISTER(app_anagrams);`. The linker collects the pointers.
+#define APP_REGISTER(app)                                                      \
+    static const struct mr_app *const registered_##app                         \
+        __attribute__((used, section("mr_apps"))) = &(app)
+
 const struct mr_app *app_find(const char *name); // NULL if there is none
 
 const struct mr_app *app_at(size_t i); // 0, 1, ... for --help; NULL: the end
