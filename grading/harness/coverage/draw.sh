@@ -52,7 +52,7 @@ count() {
         2>/dev/null | LC_ALL=C sort | sed 's/^/-object=/' >"$folder/objects"
     # shellcheck disable=SC2046 # a list of words
     quiet llvm-cov export -format=lcov -instr-profile="$folder/all.profdata" \
-        $(cat "$folder/objects") >"$folder/all.info"
+        -compilation-dir="$PWD" $(cat "$folder/objects") >"$folder/all.info"
     # An inline function of a header is one, though each FILE.c: has its own.
     # clang derives counts by subtraction: where a function has returned twice
     # (fork), a line that has not run gets 2^64 - 1 or so.

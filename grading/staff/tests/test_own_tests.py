@@ -1,4 +1,4 @@
-"""Tests what the tests that a student adds to a handout can and cannot do."""
+"""Tests what a student adds to a handout: tests, and a MapReduce application."""
 import json
 import shutil
 from pathlib import Path
@@ -164,3 +164,35 @@ def test_the_cluster_example_finds_a_mistake_and_gets_a_page(top):
     (row,) = rows(top)
     assert not succeeds and "my_cluster_test.c:" in row["where"], said
     assert Path(top, row["folder"], "page.html").exists()
+
+
+def test_a_new_application_needs_no_edit_of_a_provided_file(top):
+    added = top / "lab1-mapreduce/app_mine.c"
+    index = (top / "lab1-mapreduce/app_index.c").read_text()
+    source = index.replace("app_index", "app_mine").replace('"index"', '"mine"')
+    example = (top / TESTS / "examples/my_cluster_test.c").read_text()
+    (top / TESTS / "my_cluster_test.c").write_text(
+        example.replace("--app index", "--app mine")
+    )
+    try:
+        added.write_text(source + "APP_REGISTER(app_mine);\n")
+        succeeds, said = make(top, "test", "PART=own")
+    finally:
+        added.unlink()
+    assert succeeds and "2 passed" in said and "not graded" not in said, said
+
+
+@pytest.mark.long
+def test_coverage_counts_own_tests_also_in_a_renamed_handout(top):
+    shutil.copy(top / TESTS / "examples/my_test.c", top / TESTS)
+    succeeds, said = make(top, "coverage", "PART=own")
+    assert succeeds, said
+    before = (top / "build/coverage/unreached.txt").read_text()
+    assert "job.c:" in before and "xcalloc(1, sizeof *j)" not in before
+    renamed = top.rename(top.with_name("my lab"))
+    try:
+        succeeds, said = make(renamed, "coverage", "PART=own")
+    finally:
+        renamed.rename(top)
+    assert succeeds and "lines  lab1-mapreduce/job.c" in said, said
+    assert (top / "build/coverage/unreached.txt").read_text() == before
