@@ -16,7 +16,7 @@ static void a_new_leader_has_the_data(struct cluster *c)
 
 static const struct cluster_test tests[] = {
     {.about.name = "a new leader has the data",
-     .nodes = "s1 s2 s3 c1 c2",
+     .nodes = "s1 s2 s3 s4 s5 c1 c2", // await_leader looks for five servers
      .run = a_new_leader_has_the_data},
 };
 
