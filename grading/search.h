@@ -17,8 +17,9 @@
 // The faults are: a request or a reply is lost; a request is delayed; a message
 // is overtaken by others; a node crashes (and perhaps restarts) or pauses,
 // before or after a handler, a reply or a disk write; a thread stalls after
-// unlocking a mutex. In each run at most one node crashes or pauses, and one
-// thread stalls. A node's role limits its faults (cluster_role.allows).
+// unlocking a mutex, or after signaling without one. In each run at most one
+// node crashes or pauses, and one thread stalls. A node's role limits its
+// faults (cluster_role.allows).
 //
 // In simulation, `make test` and the grader try all runs with the entry's
 // number of faults; `make search LAB=2 K=2` tries all with two. In seeded runs
