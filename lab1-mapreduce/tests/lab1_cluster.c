@@ -1,8 +1,6 @@
 #define CLUSTER_NO_PLACES // a failure names the line of the test
 #include "lab1-mapreduce/tests/lab1.h"
 
-#include "lab1-mapreduce/api.pb-c.h"
-
 static const struct cluster_role roles[] = {
     {.name = "local", .allows = ALLOW_FILES, .may_end = true},
     {.name = "master",
@@ -19,6 +17,20 @@ int ticks_within(int ticks, int limit_ms)
 {
     int fitting = (int)(limit_ms / cluster_tick_ms());
     return ticks < fitting ? ticks : fitting;
+}
+
+Mr__StatusReply lab1_status(struct cluster *c)
+{
+    static const struct rpc_method method = {&mr__inspect__descriptor,
+                                             "Status"};
+    Mr__StatusRequest request = MR__STATUS_REQUEST__INIT;
+    struct rpc_answer answer;
+    if (cluster_ask(c, "master", &method, &request.base, &answer) != RPC_OK)
+        cluster_fail_waiting(c, "the master does not answer Status");
+    Mr__StatusReply s = *(const Mr__StatusReply *)answer.reply;
+    s.failure = (ProtobufCBinaryData){0};
+    rpc_answer_release(&answer);
+    return s;
 }
 
 static void print_status(const Mr__StatusReply *s, FILE *out)
