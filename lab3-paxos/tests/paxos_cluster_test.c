@@ -145,13 +145,16 @@ static void start_returns_at_once(struct cluster *c)
         peers_start(p, "s1", i, i == 1 ? "" : "first"); // each returns at once
     peers_expect_fate(p, "s1", 0, FATE_PENDING);
     cluster_expect_eq(c, peers_max(p, "s1"), 2 * MANY - 1, "Max at s1");
-    peers_start(p, "s1", 0, "second"); // these change nothing
-    peers_start(p, "s1", 1, "second");
+    // A second Start changes nothing, whether or not a round is running.
+    for (int64_t i = 0; i < 2 * MANY; i++) {
+        peers_start(p, "s1", i, "second");
+        cluster_wait_ticks(c, 1);
+    }
     cluster_heal(c);
-    for (int64_t i = 0; i < 2 * MANY; i++)
+    for (int64_t i = 0; i < 2 * MANY; i++) {
         peers_await(p, "s1 s2 s3", i, SOON);
-    peers_expect(p, 0, "first");
-    peers_expect(p, 1, "");
+        peers_expect(p, i, i == 1 ? "" : "first");
+    }
     peers_start(p, "s1 s2", 0, "third");                // too late
     peers_start_value(p, "s3", 0, slice_text("third")); // but not forgotten
     never(c, !peers_all_know(p, "s1 s2 s3", 0), WHILE / 4,
