@@ -11,6 +11,7 @@
 enum {
     ATTEMPT = MOCK_MARK + 2,
     ASK_MS = COMMIT_ASK_TICKS * MOCK_TICK_MS,
+    EXTRA_MS = 1,
     HUNG_DELAY_TICKS = 30,
     SLOW_ASK_MS = 2 * ASK_MS, // after a group has been silent
     ASK_AGAIN_MS = SLOW_ASK_MS + 8 * MOCK_TICK_MS, // a round, and some pauses
@@ -127,12 +128,14 @@ static void judge_timeout(const struct mock_group *g, int64_t deadline_ms)
     int64_t end_ms = deadline_ms < run.votes_ms ? deadline_ms : run.votes_ms;
     bool is_first = mock_groups_elapsed_ms() == 0 && g->calls == 0;
     rule_expect(&TIMEOUT, end_ms - now_ms <= (is_first ? ASK_MS : SLOW_ASK_MS),
-                "next, a Prepare has a timeout of %lld ms; a tick is %d ms",
+                "next, a Prepare has a timeout of %lld ms; the neighbor's "
+                "tick is %d ms",
                 (long long)(deadline_ms - now_ms), MOCK_TICK_MS);
     rule_expect(&TIMEOUT,
                 !is_first || end_ms == run.votes_ms ||
                     end_ms - now_ms == ASK_MS,
-                "next, a Prepare has a timeout of %lld ms; a tick is %d ms",
+                "next, a Prepare has a timeout of %lld ms; the neighbor's "
+                "tick is %d ms",
                 (long long)(deadline_ms - now_ms), MOCK_TICK_MS);
 }
 
@@ -373,8 +376,10 @@ void judged_commit_decide(struct coordinator c, const struct phase_one *plan)
     run.plan = plan;
     run.begun = begun;
     run.votes_ms = clock_now_ms() + (int64_t)plan->ticks * MOCK_TICK_MS;
+    // As for a large transaction, a neighbor's tick exceeds the coordinator's.
+    c.tick_ms -= EXTRA_MS;
     run.neighbors = neighbors_new(c.node, c.tick_ms);
-    c.neighbors = neighbors_for_attempt(run.neighbors, 0, run.votes_ms);
+    c.neighbors = neighbors_for_attempt(run.neighbors, EXTRA_MS, run.votes_ms);
     unit_call("commit_decide(at group %d, of groups 10 to %zu0, %d ticks left)",
               (int)c.gid, plan->n_groups, plan->ticks);
     mock_groups_begin_run(&judge);
