@@ -196,26 +196,15 @@ static bool is_new(const struct operation *op)
     return op->kind == JOIN || op->kind == LEAVE;
 }
 
-// B3: each group keeps as many of its shards as its share allows. The larger
-// shares go to groups that can use them.
 static void expect_few_moves(struct admins *l, const Shard__Config *after)
 {
     const Shard__Config *before = config_at(l, after->number - 1);
     if (after->n_groups == 0)
         return;
-    size_t share = CONFIG_SHARDS / after->n_groups;
-    size_t larger = CONFIG_SHARDS % after->n_groups;
-    size_t least = CONFIG_SHARDS;
-    for (size_t g = 0; g < after->n_groups; g++) {
-        size_t had = config_count(before, after->groups[g]->gid);
-        size_t extra = had > share && larger > 0;
-        larger -= extra;
-        least -= had > share ? share + extra : had;
-    }
     size_t moved = 0;
     for (size_t s = 0; s < CONFIG_SHARDS; s++)
         moved += before->owners[s] != after->owners[s];
-    cluster_expect_le(l->c, moved, least,
+    cluster_expect_le(l->c, moved, balance_fewest_moves(before, after),
                       "shards that configuration %" PRIu64 " moves",
                       after->number);
 }

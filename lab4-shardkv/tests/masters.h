@@ -9,6 +9,7 @@
 #define LAB4_TESTS_MASTERS_H
 
 #include "lab4-shardkv/config.h"
+#include "lab4-shardkv/tests/balance_facts.h"
 #include "lab4-shardkv/tests/lab4.h"
 
 // Starts masters m1 to m3, or to m5, for so many shards, and waits until they
@@ -53,8 +54,6 @@ void ask_end_refused(struct cluster *c, const char *client,
 // The state of a master, which must answer; its `newest` is NULL.
 Shard__MasterStatusReply master_status(struct cluster *c, const char *name);
 
-// How many shards a group has.
-size_t config_count(const Shard__Config *config, uint64_t gid);
 // It has this number and so many groups.
 void expect_config(struct cluster *c, const Shard__Config *config,
                    uint64_t number, size_t groups);

@@ -242,14 +242,6 @@ Shard__MasterStatusReply master_status(struct cluster *c, const char *name)
 
 // --- Configurations --------------------------------------------------------
 
-size_t config_count(const Shard__Config *config, uint64_t gid)
-{
-    size_t count = 0;
-    for (size_t s = 0; s < config->n_owners; s++)
-        count += config->owners[s] == gid;
-    return count;
-}
-
 void expect_config(struct cluster *c, const Shard__Config *config,
                    uint64_t number, size_t groups)
 {

@@ -7,7 +7,7 @@
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/tests/configs.h"
 #include "lab4-shardkv/tests/points.h"
-#include "lab4-shardkv/tests/shards_mock.h"
+#include "lab4-shardkv/tests/shards_mock_facts.h"
 
 enum { BOUNCES = 70, LISTED_BOUNCES = 3 }; // see bounce
 
