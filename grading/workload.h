@@ -225,6 +225,9 @@ struct load *load_begin_played(struct cluster *c, const char *clients,
 // Replaces the spec's `patience`, for a lab that promises another time.
 void load_set_patience(struct load *l, int ticks);
 struct swarm_work load_as_work(struct load *l); // borrows `l`
+// For a step that comes before crashes: lets the clients work while the calls
+// to `servers` are lost, late or delayed, also for a long time.
+void load_lose_messages(struct load *l, const char *servers);
 
 // So that a failure names the line of the test.
 #ifndef CLUSTER_NO_PLACES
@@ -262,6 +265,7 @@ struct swarm_work load_as_work(struct load *l); // borrows `l`
 #define kv_expect_answer(...) CLUSTER_AT(kv_expect_answer(__VA_ARGS__))
 #define load_begin_drawn(...) CLUSTER_AT(load_begin_drawn(__VA_ARGS__))
 #define load_begin_played(...) CLUSTER_AT(load_begin_played(__VA_ARGS__))
+#define load_lose_messages(...) CLUSTER_AT(load_lose_messages(__VA_ARGS__))
 #define load_run(...) CLUSTER_AT(load_run(__VA_ARGS__))
 #define load_end(...) CLUSTER_AT(load_end(__VA_ARGS__))
 #define load_leave(...) CLUSTER_AT(load_leave(__VA_ARGS__))

@@ -26,6 +26,14 @@ static void survives_generated_faults(struct cluster *c)
     load_end(l);
 }
 
+static void survives_generated_losses(struct cluster *c)
+{
+    start_servers(c, 3);
+    struct load *l = begin_drawn_clients(c, 3);
+    load_lose_messages(l, "s1 s2 s3");
+    load_end(l);
+}
+
 static void recovers(struct cluster *c)
 {
     const struct swarm_promise promised = promise(SWARM_USERS);
@@ -49,6 +57,13 @@ int main(int argc, char **argv)
                      "After any faults the rate of answers comes back, "
                      "although clients are many, give up, or crash.",
                      .generated = true),
+        CLUSTER_TEST(
+            "3b", 60, SWARM_NODES, "2.2", 0, GRADED_SAFETY,
+            "the store survives generated losses", survives_generated_losses,
+            "The store is linearizable, whatever messages are lost or "
+            "late, and however soon clients give up.",
+            .generated = true, .published_seeds = 10, .form = FORM_OPEN),
     };
-    return cluster_main(argc, argv, "lab3 swarm", &lab3, tests, 2);
+    return cluster_main(argc, argv, "lab3 swarm", &lab3, tests,
+                        sizeof tests / sizeof tests[0]);
 }

@@ -1,4 +1,5 @@
 // Part 4b: the sharded store under generated faults (grading/swarm.h).
+#include "grading/workload.h"
 #include "lab4-shardkv/tests/groups_swarm_operated.h"
 
 // The open variant does not count calls, and need not delete shards.
@@ -17,6 +18,16 @@ static void survives_generated_faults(struct cluster *c)
     const char *groups = draw_groups(c);
     start_groups(c, groups);
     swarm_store(c, groups, bounds());
+}
+
+static void one_group_loses_messages(struct cluster *c)
+{
+    begin_groups(c, "a", "a");
+    start_clerks(c, draw_clients(c));
+    start_clerks(c, SWARM_READER);
+    struct load *l = load_begin_drawn(c, SWARM_CLIENTS, SWARM_READER);
+    load_lose_messages(l, GROUP_A);
+    load_end(l);
 }
 
 static void recovers(struct cluster *c)
@@ -42,6 +53,13 @@ int main(int argc, char **argv)
                      "although clients are many, give up, or crash, and a "
                      "group that has left is stopped.",
                      .generated = true, .open.section = "2.10"),
+        CLUSTER_TEST(
+            "4b", 60, SWARM_NODES, "2.1", 0, GRADED_SAFETY,
+            "one group survives generated losses", one_group_loses_messages,
+            "A group is linearizable, whatever messages are lost or "
+            "late, and however soon clients give up.",
+            .generated = true, .published_seeds = 10, .form = FORM_OPEN),
     };
-    return cluster_main(argc, argv, "lab4 swarm", &lab4, tests, 2);
+    return cluster_main(argc, argv, "lab4 swarm", &lab4, tests,
+                        sizeof tests / sizeof tests[0]);
 }

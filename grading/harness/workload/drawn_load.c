@@ -247,3 +247,14 @@ struct swarm_work load_as_work(struct load *l)
         .operations = PLAYED_OPERATIONS,
     };
 }
+
+void load_lose_messages(struct load *l, const char *servers)
+{
+    const struct swarm_promise promise = {
+        .groups = {{servers, SWARM_ALL}},
+        .clients = l->spec.clients,
+        .answer_ticks = KV_SOON,
+        .spared = ~(unsigned)ALLOW_LOSS,
+    };
+    swarm_run(l->c, &promise, load_as_work(l));
+}
