@@ -50,6 +50,7 @@ count() {
     # An ELF file each: programs, and tests for what they are linked with.
     find "$folder/bin" "$folder/sim" "$folder/tests" -type f -perm -u+x \
         2>/dev/null | LC_ALL=C sort | sed 's/^/-object=/' >"$folder/objects"
+    # The objects name the directory in which they were built, which may have been renamed.
     # shellcheck disable=SC2046 # a list of words
     quiet llvm-cov export -format=lcov -instr-profile="$folder/all.profdata" \
         -compilation-dir="$PWD" $(cat "$folder/objects") >"$folder/all.info"
