@@ -142,8 +142,9 @@ struct worker_fact *facts_note_message(const char *name, int64_t now_ms)
     if (facts->worker_count == JOB_WORKERS_MAX) {
         sender = worker_to_forget();
         facts->forgotten = sender->name;
-        facts_note_end(facts_live_at(sender->name.text),
-                       "was at a worker that had to be forgotten");
+        struct attempt_fact *attempt = facts_live_at(sender->name.text);
+        facts->forgotten_had_attempt = attempt != NULL;
+        facts_note_end(attempt, "was at a worker that had to be forgotten");
     } else {
         sender = &facts->workers[facts->worker_count++];
     }

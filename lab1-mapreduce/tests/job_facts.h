@@ -48,6 +48,7 @@ struct job_facts {
     struct worker_fact workers[JOB_WORKERS_MAX]; // those not forgotten
     uint32_t worker_count;
     struct worker_name forgotten; // by the last call; "" if no worker was
+    bool forgotten_had_attempt;
     struct durations {
         int64_t sum_ms;
         int64_t count;

@@ -121,11 +121,24 @@ static void record_state(const struct job_status *got, bool is_over)
                 "job_status has " #field " %" PRIu32 "; expected %" PRIu32,    \
                 (got)->field, job_facts.status.field)
 
+// Returns whether the count of live attempts is wrong because of a worker that
+// had to be forgotten, and not because of what `rule` makes the call do.
+static bool has_forgotten_wrongly(const struct rule_text *rule, uint32_t live)
+{
+    if (job_facts.forgotten.text[0] == '\0')
+        return false;
+    if ((int32_t)live > (int32_t)job_facts.status.live)
+        return job_facts.forgotten_had_attempt;
+    return rule == &A_JOB || rule == &HEARTBEAT; // these end no other attempt
+}
+
 static void expect_live(const struct rule_text *rule, bool holds, uint32_t live)
 {
-    rule_expect(job_facts.forgotten.text[0] != '\0' ? &FORGETS : rule, holds,
+    bool blames_table = has_forgotten_wrongly(rule, live);
+    rule_expect(blames_table ? &FORGETS : rule, holds,
                 "job_status has live %" PRIu32 "; expected %" PRIu32 "%s%s",
-                live, job_facts.status.live, shown_live(), shown_forgotten());
+                live, job_facts.status.live, shown_live(),
+                blames_table ? shown_forgotten() : "");
 }
 
 static void check_status(const struct job_status *got,
@@ -384,7 +397,7 @@ void judged_job_return(const char *name, struct assignment work, int64_t now_ms)
     struct job_status got = job_status(job);
     expect_field(&JOINS, &got, workers);
     // A core that ends the reported attempt again may even count below zero.
-    expect_live(&FORGETS, (int32_t)got.live <= (int32_t)job_facts.status.live,
+    expect_live(&DONE_ONCE, (int32_t)got.live <= (int32_t)job_facts.status.live,
                 got.live);
     job_facts.is_uncertain = true;
 }

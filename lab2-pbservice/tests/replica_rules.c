@@ -213,8 +213,7 @@ static void end_call(const struct view *view, uint64_t applied,
 
 static void end_call_in_same_view(void)
 {
-    end_call(&seen.before.view, seen.before.applied,
-             seen.was_refused ? &SUPERSEDED : &FLAGS_OF_A_VIEW);
+    end_call(&seen.before.view, seen.before.applied, &SUPERSEDED);
 }
 
 // --- Replies of the view service ---------------------------------------------
@@ -359,7 +358,7 @@ void judged_replica_installed(uint64_t applied)
     record_effects();
     expect_role(&INSTALLED, BACKUP, seen.before.ping);
     expect_applied(&INSTALLED, applied);
-    end_call(&seen.before.view, applied, &FLAGS_OF_A_VIEW);
+    end_call(&seen.before.view, applied, &SUPERSEDED);
 }
 
 void judged_replica_superseded(uint64_t view)
@@ -374,7 +373,7 @@ void judged_replica_superseded(uint64_t view)
     record_effects();
     seen.was_refused |= view == seen.before.view.number;
     expect_role(&SUPERSEDED, seen.before.state, seen.before.ping);
-    end_call(&seen.before.view, seen.before.applied, &SUPERSEDED);
+    end_call_in_same_view();
 }
 
 void judged_replica_count_batch(void)

@@ -372,13 +372,20 @@ void judged_sessions_record(uint64_t client, uint64_t sequence,
               client, sequence, answer.size);
     sessions_record(table, client, sequence, answer);
     memset(reused, '?', sizeof reused);
-    if (seen.sessions > SESSIONS_MAX)
+    // A limit is to blame if this call has exceeded it, or if the table has
+    // shrunk too early.
+    bool is_over = seen.sessions > SESSIONS_MAX;
+    if (is_over)
         check_removal();
-    expect_count(seen.sessions == SESSIONS_MAX ? &LEAST_RECENT : &ONE_ANSWER);
-    if (seen.bytes > SESSIONS_BYTES_MAX)
+    bool is_early =
+        seen.sessions == SESSIONS_MAX && sessions_count(table) < seen.sessions;
+    expect_count(is_over || is_early ? &LEAST_RECENT : &ONE_ANSWER);
+    is_over = seen.bytes > SESSIONS_BYTES_MAX;
+    if (is_over)
         check_dropped_answers();
-    expect_total_bytes(seen.bytes > SESSIONS_BYTES_MAX / 2 ? &OLDEST_ANSWERS
-                                                           : &ONE_ANSWER);
+    is_early = seen.bytes > SESSIONS_BYTES_MAX / 2 &&
+               sessions_bytes(table) < seen.bytes;
+    expect_total_bytes(is_over || is_early ? &OLDEST_ANSWERS : &ONE_ANSWER);
     check_sessions(client);
 }
 

@@ -167,10 +167,11 @@ static void expect_time_for_inherited(struct cluster *c, struct peers *p)
     delay(c, "Paxos.Accept");
     peers_start(p, "s2", INSTANCE, "small");
     peers_await(p, "s2", INSTANCE, SOON);
-    cluster_expect_eq(c, calls(c, "Paxos.Prepare") - prepares, 1,
-                      "Prepare calls of s2 for an adopted large value");
+    // An Accept that times out also costs a Prepare, but not the reverse.
     cluster_expect_eq(c, calls(c, "Paxos.Accept") - accepts, 1,
                       "Accept calls of s2 for an adopted large value");
+    cluster_expect_eq(c, calls(c, "Paxos.Prepare") - prepares, 1,
+                      "Prepare calls of s2 for an adopted large value");
 }
 
 static void large_values_get_more_time(struct cluster *c)

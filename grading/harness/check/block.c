@@ -286,7 +286,9 @@ static void add_story(struct screen *s, const struct block *b)
         struct screen_entry e = {.rank = (int)strtol(at, &at, 10)};
         if (has_crashed_node(b) && e.rank < SCREEN_CAUSE)
             e.rank += SCREEN_TIER; // the stack has taken the extra rows
-        e.list = (int)strtol(at, &at, 10);
+        int list = (int)strtol(at, &at, 10);
+        e.is_event = list >= 0;
+        e.list = e.is_event ? list : 0;
         e.text = xstrdup(at + (*at == ' '));
         screen_add(s, e);
     }
@@ -629,7 +631,6 @@ static void add_explanation(struct screen *s, const struct block *b)
     add_details(s, b, details);
     if (!lists_calls)
         add_rule(s, b);
-    add_text(s, SCREEN_ALWAYS, "stub", read_kept(b, "stubs"));
     add_text(s, SCREEN_NEEDED, "locks", locks_of(b));
     add_story(s, b);
     if (states != NULL)

@@ -27,7 +27,7 @@ enum {
 };
 
 // How much happens in a test. The simplest kind comes first.
-enum complexity { SCRIPTED, SEQUENCES, LOAD_OR_RARE_CASE, GENERATED_FAULTS };
+enum complexity { SCRIPTED, SEQUENCES, RARE_CASE, RANDOM, GENERATED_FAULTS };
 
 // Only cluster tests and program tests start nodes.
 enum test_world rank_world_of(const char *program)
@@ -41,12 +41,15 @@ enum test_world rank_world_of(const char *program)
 // `generated` marks a test with random faults, and `faults` a search over all
 // runs with up to that many faults. `load` marks a test with many clients at
 // once, and `published_seeds` one that needs many seeds to reach a rare case.
-static enum complexity complexity_of(const struct graded_test *test)
+static enum complexity complexity_of(const struct graded_test *test,
+                                     bool is_random)
 {
     if (test->generated || test->faults > 0)
         return GENERATED_FAULTS;
-    if (test->load || test->published_seeds > 0)
-        return LOAD_OR_RARE_CASE;
+    if (test->load || is_random)
+        return RANDOM;
+    if (test->published_seeds > 0)
+        return RARE_CASE;
     return test->has_sequences ? SEQUENCES : SCRIPTED;
 }
 
@@ -77,10 +80,15 @@ static unsigned position_of(const struct graded_test *test, unsigned step_line,
 }
 
 struct rank rank_make(const char *program, const struct graded_test *test,
-                      unsigned step_line, size_t index, enum cause cause)
+                      unsigned step_line, size_t index, enum cause cause,
+                      bool is_random)
 {
     enum test_world world = rank_world_of(program);
     unsigned section = section_number(test->section);
+    // A service that makes no progress has not exceeded a limit, so any other
+    // test explains that better.
+    if (test->kind == GRADED_LIMIT && cause == CAUSE_WAIT)
+        cause = CAUSE_OTHER;
     // Unit tests are ordered by section first, and other tests by position.
     unsigned first =
         world == TEST_UNIT ? section : position_of(test, step_line, index);
@@ -89,7 +97,12 @@ struct rank rank_make(const char *program, const struct graded_test *test,
     int form = setting_is_simulated(program) ? 0 : 1;
     struct rank rank;
     snprintf(rank.text, sizeof rank.text, "%d%d%d %06u %06u %d %.16s",
-             (int)world, (int)complexity_of(test), (int)cause, first, second,
-             form, basename(program));
+             (int)world, (int)complexity_of(test, is_random), (int)cause, first,
+             second, form, basename(program));
     return rank;
+}
+
+bool rank_is_scripted(const struct rank *rank)
+{
+    return rank->text[1] == '0' + SCRIPTED;
 }

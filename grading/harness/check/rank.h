@@ -5,10 +5,11 @@
 // the student to start with it. The criteria are, the most important first:
 //
 //   1. Unit tests, then tests with simulated nodes, then tests with processes.
-//   2. Scripted tests, then generated sequences of calls, then tests with many
-//      clients or with many seeds for a rare case, then tests whose faults are
-//      enumerated or random.
-//   3. The cause of the failure, in the order of enum cause.
+//   2. Scripted tests, then generated sequences of calls, then scripted
+//      tests with many seeds for a rare case, then tests with many clients or
+//      random choices, then tests whose faults are enumerated or generated.
+//   3. The cause of the failure, in the order of enum cause. A test of a
+//      limit that has timed out comes last.
 //   4. For unit tests, the section of the assignment. For other tests, their
 //      line in the list of a step, if one is run. Then tests of limits come
 //      last, and the others by their position in their program, which begins
@@ -45,8 +46,12 @@ enum test_world rank_world_of(const char *program);
 
 // Returns the rank of a result of `test`, which has the position `index` in the
 // test program with the path `program`. `step_line` is the test's line in the
-// list of the step that is run, or else 0.
+// list of the step that is run, or else 0. `is_random` says that the run has
+// left something to chance (trial_note_chance).
 struct rank rank_make(const char *program, const struct graded_test *test,
-                      unsigned step_line, size_t index, enum cause cause);
+                      unsigned step_line, size_t index, enum cause cause,
+                      bool is_random);
+
+bool rank_is_scripted(const struct rank *rank);
 
 #endif

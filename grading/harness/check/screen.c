@@ -112,14 +112,33 @@ static int print_line(FILE *out, int columns, const struct screen_entry *entry,
     return rows;
 }
 
+static bool are_listed_together(const struct screen_entry *a,
+                                const struct screen_entry *b)
+{
+    if (a->is_event || b->is_event)
+        return a->is_event && b->is_event;
+    return a->list != 0 && a->list == b->list;
+}
+
 // Returns whether the previous entry of the same list is left out.
 static bool follows_gap(const struct screen *s, size_t index)
 {
-    int list = s->entries[index].list;
-    for (size_t i = index; list != 0 && i-- > 0;)
-        if (s->entries[i].list == list)
+    for (size_t i = index; i-- > 0;)
+        if (are_listed_together(&s->entries[i], &s->entries[index]))
             return !s->entries[i].is_shown;
     return false;
+}
+
+// Returns whether the entry is the first of the events that are left out at the
+// end of a run.
+static bool begins_last_gap(const struct screen *s, size_t index)
+{
+    if (!s->entries[index].is_event || follows_gap(s, index))
+        return false;
+    for (size_t i = index; i < s->count; i++)
+        if (s->entries[i].is_event && s->entries[i].is_shown)
+            return false;
+    return true;
 }
 
 static int print_entry(FILE *out, const struct screen *s, size_t index)
@@ -142,9 +161,12 @@ static int print_entry(FILE *out, const struct screen *s, size_t index)
 static int print_shown(FILE *out, const struct screen *s)
 {
     int rows = 0;
-    for (size_t i = 0; i < s->count; i++)
+    for (size_t i = 0; i < s->count; i++) {
         if (s->entries[i].is_shown)
             rows += print_entry(out, s, i);
+        else if (begins_last_gap(s, i))
+            rows += print_line(out, s->columns, &s->entries[i], NULL, "...");
+    }
     return rows;
 }
 

@@ -44,8 +44,11 @@ struct screen_entry {
     const char *label; // a word to the left of the text, or NULL; borrowed
     int rank;
     // Entries with the same number, other than 0, form a list, such as the
-    // events of a run. If one is left out, the next one begins with "...".
+    // faults of a run. If one is left out, the next one begins with "...".
     int list;
+    // The events of a run share their dots, whichever lists they are in. A row
+    // of dots follows the last one that is shown, if later ones are left out.
+    bool is_event;
     bool is_literal; // do not wrap it, so that a command or path can be copied
     bool is_shown;   // only screen.c uses this
 };

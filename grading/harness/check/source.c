@@ -27,6 +27,7 @@
 
 enum {
     LINES_AROUND = 1,     // lines of context before and after the marked line
+    QUOTED_CALLERS = 6,   // of a thread that waits
     LINE_COLUMNS = 100,   // the marked line is cut to this width
     CONTEXT_COLUMNS = 64, // context is cut to this width, so it is not wrapped
     DIGEST_SIZE = 64,     // SHA-256 in hexadecimal
@@ -149,6 +150,8 @@ void source_find(struct source_stack *s, const char *program,
     // thread that waits or loops.
     s->has_crashed = !is_abandoned && note->signal != 0 &&
                      note->signal != SIGVTALRM && note->signal != SIGALRM;
+    s->is_waiting =
+        note->waits_for[0] != '\0' && strcmp(note->waits_for, STACK_SPINS) != 0;
     if (s->has_crashed && !s->is_students)
         find_recent(s, program, note);
     // If a mutex is involved, also resolve the place where it was locked.
@@ -258,19 +261,21 @@ static bool is_repeat(const struct source_stack *s, size_t index)
     return false;
 }
 
-// Prints up to `limit` callers of the marked frame that are in a lab or a test.
-// With `quotes`, the first of them gets its line of source.
+// Prints the callers of the marked frame: all that the student wrote, since the
+// mistake may be in any of them, and those of the first `limit` that are in a
+// lab or a test. The first `quoted` callers get their lines of source.
 static void print_callers(FILE *out, int indent, const struct source_stack *s,
-                          int limit, bool quotes)
+                          int limit, int quoted)
 {
     int shown = 0;
-    for (size_t i = s->first + 1; i < s->count && shown < limit; i++) {
-        if (!is_lab_or_test(&s->frames[i]) || s->frames[i].line == 0 ||
-            is_repeat(s, i))
+    for (size_t i = s->first + 1; i < s->count; i++) {
+        const struct symbol *frame = &s->frames[i];
+        if (!is_lab_or_test(frame) || frame->line == 0 || is_repeat(s, i) ||
+            (shown >= limit && !is_students(frame)))
             continue;
-        print_place(out, indent, "from ", &s->frames[i], "");
-        if (quotes && shown == 0)
-            source_quote(out, indent, &s->frames[i], 0);
+        print_place(out, indent, "from ", frame, "");
+        if (shown < quoted)
+            source_quote(out, indent, frame, 0);
         shown++;
     }
 }
@@ -301,16 +306,16 @@ void source_print_callers(FILE *out, int indent, const struct source_stack *s,
         print_place(out, indent, "", &s->frames[s->first], "");
         if (quotes)
             source_quote(out, indent, &s->frames[s->first], 0);
-        print_callers(out, indent, s, callers, quotes && s->is_students);
+        print_callers(out, indent, s, callers,
+                      quotes && s->is_students ? 1 : 0);
     } else if (s->count > 0) {
         print_place(out, indent, "in ", &s->frames[0], "");
     }
     print_recent(out, indent, s);
 }
 
-// Chooses one of three forms. The output must fit into 8 lines, so the two
-// longer forms are shortened if the output also has to show where a mutex was
-// locked (`has_lock`).
+// Chooses one of four forms. The longer ones are shortened if the output also
+// has to show where a mutex was locked (`has_lock`).
 void source_print(FILE *out, int indent, const struct source_stack *s,
                   bool quotes)
 {
@@ -322,6 +327,13 @@ void source_print(FILE *out, int indent, const struct source_stack *s,
     } else if (s->has_crashed && !s->is_students) {
         // Given code has crashed, but the mistake is probably elsewhere.
         source_print_callers(out, indent, s, 1, quotes && !has_lock);
+    } else if (s->is_waiting && s->first < s->count) {
+        // Any caller may have chosen the deadline, or hold the mutex. So each
+        // gets its line, and the innermost one no more than that.
+        print_place(out, indent, "", &s->frames[s->first], "");
+        if (quotes)
+            source_quote(out, indent, &s->frames[s->first], 0);
+        print_callers(out, indent, s, 1, quotes ? QUOTED_CALLERS : 0);
     } else if (s->first < s->count) {
         // This is the usual form, with the lines around the marked one.
         if (!has_lock)
@@ -329,7 +341,7 @@ void source_print(FILE *out, int indent, const struct source_stack *s,
         print_place(out, indent, "", &s->frames[s->first], "");
         if (quotes)
             source_quote(out, indent, &s->frames[s->first], LINES_AROUND);
-        print_callers(out, indent, s, has_lock ? 1 : 2, quotes);
+        print_callers(out, indent, s, has_lock ? 1 : 2, quotes ? 1 : 0);
     }
     if (has_lock)
         print_place(out, indent, "the mutex was locked at ", &s->locked, "");

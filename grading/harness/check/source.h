@@ -36,6 +36,7 @@ struct source_stack {
     size_t first;     // the index of the marked frame, or `count` if none is
     bool is_students; // the marked frame is in the student's code
     bool has_crashed; // the thread crashed, and did not just wait or loop
+    bool is_waiting;  // it is known to wait, as for a reply
     // If a mutex was misused, this is where it was locked. Else its line is 0.
     struct symbol locked;
     // After a crash in given code, these are the student's functions that
@@ -63,14 +64,14 @@ const char *source_prefix(const char *path);
 // Returns a text such as "lab5-causal/server.c:88 (pull)". The caller frees it.
 char *source_place(const struct symbol *frame);
 
-// Prints the stack as shown above, in at most 8 lines. Lines of source appear
-// only with `quotes`, because a student's graded report must not show the
-// source of solutions or hidden tests.
+// Prints the stack as shown above, with every frame of the student's. Lines of
+// source appear only with `quotes`, because a student's graded report must not
+// show the source of solutions or hidden tests.
 void source_print(FILE *out, int indent, const struct source_stack *s,
                   bool quotes);
 
-// Prints the stack with up to `callers` callers of the marked frame, and
-// without the lines around the marked one.
+// The same without the lines around the marked one. Frames of given code and of
+// tests appear only among its first `callers` callers.
 void source_print_callers(FILE *out, int indent, const struct source_stack *s,
                           int callers, bool quotes);
 

@@ -58,6 +58,7 @@ struct page {
     bool checks_answers;   // between unit_answers_begin and unit_answers_end
     enum cause cause;      // of a check that fails
     bool waited;           // see trial_waited_outside
+    bool is_random;        // see trial_note_chance
     enum finding declared; // see trial_declare; FINDING_PASSED: none
     enum finding
         exceeded;       // a limit of usage.h has ended it; FINDING_PASSED: no
@@ -151,6 +152,12 @@ void trial_waited_outside(void)
     trial_cause(CAUSE_OTHER);
     if (page != NULL)
         page->waited = true;
+}
+
+void trial_note_chance(void)
+{
+    if (page != NULL)
+        page->is_random = true;
 }
 
 void trial_declare(enum finding finding)
@@ -564,6 +571,7 @@ static void keep_check(struct trial *t)
     memcpy(t->rule.sentence, page->rule.sentence, sizeof t->rule.sentence - 1);
     t->stack = page->crash.stack;
     t->hints = page->crash.hints;
+    t->is_random = page->is_random;
     t->could_observe = page->scenario.could_observe;
     t->wrong_answer = t->finding == FINDING_WRONG_ANSWER;
     t->waited =

@@ -32,6 +32,7 @@ struct trial {
     bool wrong_answer;  // it has failed, since a client got one: rule.h
     bool waited;        // it has failed only since it waited too long
     bool could_observe; // see unit_observes (scenario.h)
+    bool is_random;     // see trial_note_chance
     int exit_status;    // of a test's process that has exited early; else 0
     int signal;         // that ended it, except at a timeout; else 0
     char *to_do; // owned; "II job_request" is not implemented; NULL: all is
@@ -84,6 +85,10 @@ void trial_cause(enum cause cause);
 // node to start or exit, or for its sandbox. Its cause is CAUSE_OTHER, but as
 // with CAUSE_WAIT, a slow machine may be at fault.
 void trial_waited_outside(void);
+
+// In the test's process: the test leaves its operations or faults to chance. So
+// its failure is explained only if no scripted test fails (rank.h).
+void trial_note_chance(void);
 
 // Returns how much simulated time the current test may take, or CLOCK_NEVER.
 // After that, it fails with this message, so that no wait can be endless.

@@ -176,11 +176,12 @@ static int line_in_step(const char *suite, const struct graded_test *test)
 }
 
 static struct rank rank_of(const struct run *run,
-                           const struct graded_test *test, enum cause cause)
+                           const struct graded_test *test, enum cause cause,
+                           bool is_random)
 {
     return rank_make(run->program, test,
                      (unsigned)line_in_step(run->suite, test),
-                     (size_t)(test - run->tests), cause);
+                     (size_t)(test - run->tests), cause, is_random);
 }
 
 static bool wanted(const struct run *run, const struct graded_test *test)
@@ -268,7 +269,7 @@ static void add_row(struct run *run, const struct graded_test *test,
     end->wrong_answer = t->wrong_answer;
     end->waited = t->waited;
     end->exit_status = t->exit_status;
-    end->rank = rank_of(run, test, end->cause);
+    end->rank = rank_of(run, test, end->cause, t->is_random);
     char *about = row_about(run->suite, run->program, test);
     char *row = row_make(about, end);
     fputs(row, run->rows);
@@ -609,7 +610,7 @@ static int write_list(const struct run *run)
     for (size_t i = 0; i < run->count; i++)
         if (wanted(run, &run->tests[i]))
             listing_write(file, i, run->suite, run->program, &run->tests[i],
-                          rank_of(run, &run->tests[i], CAUSE_OTHER));
+                          rank_of(run, &run->tests[i], CAUSE_OTHER, false));
     return fclose(file) == 0 ? 0 : 1;
 }
 

@@ -8,6 +8,7 @@
 #include "common/runtime/err.h"
 #include "grading/harness/check/finding.h"
 #include "grading/harness/check/focus.h"
+#include "grading/harness/check/trial.h"
 #include "grading/harness/cluster/cluster_private.h"
 
 static uint32_t ppm(double percent)
@@ -122,8 +123,17 @@ void told_rules_free(struct cluster *c)
     }
 }
 
+static bool is_chance(double percent)
+{
+    return percent > 0 && percent < 100;
+}
+
 void cluster_inject(struct cluster *c, const struct cluster_rule *rule)
 {
+    if (is_chance(rule->lose_request_percent) ||
+        is_chance(rule->lose_reply_percent) || is_chance(rule->late_percent) ||
+        is_chance(rule->delay_percent))
+        trial_note_chance();
     struct told_rule *told = xmalloc(sizeof *told);
     *told = (struct told_rule){++c->last_fault, rule_text(rule), c->told_rules};
     c->told_rules = told;

@@ -5,7 +5,8 @@
 // first test to fail is often not that one. So a failure waits for the more
 // basic tests that still run, and for the *memory check*, a rerun with
 // sanitizers (checks.h) that may find its cause. Both waits have deadlines, so
-// that a slow test cannot hide the failure.
+// that a slow test cannot hide the failure. Only a random test's failure waits
+// for all scripted tests, since those name the mistake far better.
 //
 // All this applies only if run->holds_failures is set, as on a terminal.
 // Elsewhere each result is printed when its test ends.
@@ -46,7 +47,8 @@ static void print_failure_if_due(struct run *run, const struct test *failure)
     struct early *early = &run->early;
     if (early->tests_deadline_ms == 0)
         early->tests_deadline_ms = clock_now_ms() + TESTS_WAIT_MS;
-    if (!run->is_listed || build_is_running(run))
+    if (!run->is_listed || build_is_running(run) ||
+        order_awaits_scripted(run, failure))
         return;
     if (early->checks_deadline_ms == 0)
         early->checks_deadline_ms =

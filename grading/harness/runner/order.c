@@ -150,6 +150,21 @@ bool order_awaits_more_basic(const struct run *run, const struct test *test)
     return false;
 }
 
+bool order_awaits_scripted(const struct run *run, const struct test *failure)
+{
+    if (failure->found_in != NULL || rank_is_scripted(&failure->rank))
+        return false;
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct test *other = run->tests[i];
+        if (other->world <= failure->world && other->world != TEST_REAL_TIME &&
+            !other->about.alone && !test_has_ended(other) && other != failure &&
+            rank_is_scripted(&other->about.rank) &&
+            order_by_part(other->about.part, failure->about.part) <= 0)
+            return true;
+    }
+    return false;
+}
+
 // Returns whether the runner knows all unit tests by now.
 bool order_has_unit_tests(const struct run *run)
 {

@@ -38,6 +38,9 @@ struct test *order_next(const struct run *run, bool alone);
 // yet to end. Tests that run alone do not count, since they start last.
 bool order_awaits_more_basic(const struct run *run, const struct test *test);
 
+// Returns whether such a test follows a script, while `failure` did not.
+bool order_awaits_scripted(const struct run *run, const struct test *failure);
+
 // Returns whether all programs of unit tests have been built and listed.
 bool order_has_unit_tests(const struct run *run);
 

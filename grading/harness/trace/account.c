@@ -10,7 +10,8 @@
 //
 //   - The first is the line's rank, and lower ranks are kept first. It is a
 //     tier, such as SCREEN_NEEDED (1000), plus the line's place in that tier.
-//   - The second names a list. The runner marks a gap in a list with "...".
+//   - The second names a list, of which the runner never shows a line without
+//     the better ones. It marks with "..." where it has left out an event.
 //
 // The input is the run's timeline (timeline.h), a list of *items*. An item is
 // an event of a node if it has a `step`, and otherwise an action of the test.
@@ -41,6 +42,7 @@ enum {
     CALLS_MAX = 16,
     // Actions share a line up to this length, which is two rows of a screen.
     JOINED_BYTES = 120,
+    NOT_AN_EVENT = -1, // in the place of a list
 };
 
 // account_print numbers its lists by the order of the first three kinds.
@@ -115,13 +117,27 @@ static int screen_rank_of(const struct timeline *run,
     return tier + series->rank;
 }
 
+// Adds a line that is never shown, so that the screen marks a gap. One line
+// stands for any number of calls.
+static void add_gap(struct account *a, int64_t time_ns)
+{
+    if (a->count == 0 || a->lines[a->count - 1].rank != SCREEN_NEVER)
+        add_line(a, (struct line){.ms = call_text_ms(a->p, time_ns),
+                                  .text = xstrdup("other calls"),
+                                  .kind = LINE_CALL,
+                                  .rank = SCREEN_NEVER});
+}
+
 // Adds the series' line, and one for its functions.
 static void add_series(struct account *a, const struct series *series)
 {
     int rank = screen_rank_of(a->run, series);
-    if (rank == SCREEN_NEVER)
-        return;
     int64_t time_ns = a->run->items[call_effect(series->first)].time_ns;
+    if (rank == SCREEN_NEVER) {
+        if (time_ns <= a->run->end_ns)
+            add_gap(a, time_ns);
+        return;
+    }
     add_line(a, (struct line){.ms = call_text_ms(a->p, time_ns),
                               .text = call_text_series(a->run, a->p, series),
                               .kind = LINE_CALL,
@@ -285,12 +301,13 @@ void account_print(const struct timeline *run, const struct printer *p)
             fprintf(p->out, "%d %d %4.0f ms %s\n", line->rank, list, line->ms,
                     line->text);
         else if (line->text[0] != '\0')
-            fprintf(p->out, "%d 0         %s\n", line->rank, line->text);
+            fprintf(p->out, "%d %d         %s\n", line->rank, NOT_AN_EVENT,
+                    line->text);
         free(line->text);
     }
     free(a.lines);
     char *counts = accused_count_calls(run);
     if (counts != NULL)
-        fprintf(p->out, "%d 0 %s\n", SCREEN_ALWAYS + 1, counts);
+        fprintf(p->out, "%d %d %s\n", SCREEN_ALWAYS + 1, NOT_AN_EVENT, counts);
     free(counts);
 }

@@ -9,9 +9,9 @@
 //
 // The user sees only TEXT. The two numbers are for check/screen.h, which cuts
 // the list to fit a terminal. It keeps the lines with the lowest RANK. LIST is
-// 1 for a fault, 2 for a direct call of the tested code by the test, and
-// otherwise 0. Where the screen leaves out a line of list 1 or 2, it shows
-// "...".
+// 1 for a fault, 2 for a direct call of the tested code by the test, 0 for any
+// other event, and -1 for a remark. Where the screen leaves out an event, it
+// shows "...".
 #ifndef GRADING_TRACE_ACCOUNT_H
 #define GRADING_TRACE_ACCOUNT_H
 

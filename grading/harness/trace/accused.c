@@ -10,10 +10,11 @@
 #include <string.h>
 
 enum {
-    EXAMPLES_MAX = 6,   // calls that are marked for one slot or shard
-    NODE_CALLS_MAX = 3, // calls that are marked for one node
-    STOPPED_MAX = 2,    // stopped clients whose last calls are marked
-    COUNTED_MAX = 8,    // methods in the count of a slot's calls
+    EXAMPLES_MAX = 6,    // calls that are marked for one slot or shard
+    NODE_CALLS_MAX = 3,  // calls that are marked for one node
+    STOPPED_MAX = 2,     // stopped clients whose last calls are marked
+    STAGE_CALLS_MAX = 4, // calls that are marked around the last action
+    COUNTED_MAX = 8,     // methods in the count of a slot's calls
 };
 
 // `call` may be NULL.
@@ -280,7 +281,8 @@ static void mark_node(const struct survey *s, const char *name)
 }
 
 // A client that stays dead or paused, such as a worker, may hold what the test
-// has waited for. Its last answered call shows what that is.
+// has waited for. Its last answered call shows what that is, or else a later
+// one, whose reply it did not live to receive.
 static void mark_stopped_clients(const struct survey *s)
 {
     const struct timeline *run = s->run;
@@ -292,15 +294,68 @@ static void mark_stopped_clients(const struct survey *s)
             continue;
         for (size_t i = run->call_count; i-- > 0;) {
             const struct call *call = &run->calls[i];
+            bool is_answered = call_is_answered(run, call);
             if (call->source != outage->node || !precedes_failure(run, call) ||
-                !call_is_answered(run, call))
+                (!is_answered && call->end != NO_ITEM))
                 continue;
             mark(call, NEED_EXPLAINS);
-            marked++;
-            break;
+            marked += is_answered;
+            if (is_answered)
+                break;
         }
     }
 }
+
+// --- The last stage ---------------------------------------------------------
+
+// Returns the item of the last thing that the test has done, or NO_ITEM.
+static size_t last_action(const struct timeline *run)
+{
+    for (size_t i = run->item_count; i-- > 0;)
+        if (run->items[i].step == NULL &&
+            run->items[i].time_ns <= run->end_ns &&
+            timeline_effect(run, i, FACT_DETAIL) == NULL &&
+            timeline_effect(run, i, FACT_FAILED) == NULL)
+            return i;
+    return NO_ITEM;
+}
+
+// A check that declares no subject compares what has followed the test's last
+// action, such as the time until a worker has work. Marks the calls that were
+// waiting for their replies then, and the first ones afterward.
+static void mark_last_stage(const struct survey *s)
+{
+    const struct timeline *run = s->run;
+    size_t action = last_action(run);
+    const struct call *marked[STAGE_CALLS_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < run->call_count && count < STAGE_CALLS_MAX; i++) {
+        const struct call *call = &run->calls[i];
+        if (!precedes_failure(run, call) || call->end == NO_ITEM ||
+            call->end < action ||
+            (call->send > action && run->items[call->send].poll))
+            continue;
+        bool is_new =
+            call_is_by_client(run, call) || is_between_servers(s, call);
+        for (size_t k = 0; k < count && is_new; k++)
+            is_new =
+                marked[k]->source != call->source ||
+                relevance_method(s, marked[k]) != relevance_method(s, call);
+        if (is_new) {
+            marked[count++] = call;
+            mark(call, NEED_EXPLAINS);
+        }
+    }
+}
+
+static bool has_subject(const struct timeline *run)
+{
+    return run->failed != NULL || run->crash != NULL || run->has_waited ||
+           timeline_has(run, FOCUS_SLOT) || timeline_has(run, FOCUS_SHARD) ||
+           timeline_has(run, FOCUS_PASSED);
+}
+
+// --- Refusals ---------------------------------------------------------------
 
 // Returns whether the call's handler has begun before the other call was sent.
 static bool has_run_before(const struct call *call, const struct call *other)
@@ -337,7 +392,9 @@ void accused_mark(const struct survey *s)
     mark_slot(s);
     mark_shard(s);
     mark_method(s);
-    if (s->run->has_waited)
+    if (!has_subject(s->run))
+        mark_last_stage(s);
+    if (s->run->has_waited || !has_subject(s->run))
         mark_stopped_clients(s);
     for (size_t i = 0; i < s->run->link_count; i++)
         mark_before_refusals(s, &s->run->links[i]);

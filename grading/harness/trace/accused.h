@@ -14,7 +14,8 @@
 //
 // A few more calls *explain* these, such as the forward of an accused write.
 // After a timeout, so does the last call that a server ran before it began to
-// refuse. They are shown before any call that only has a good rank.
+// refuse. If the check has no subject, so do the calls around the test's last
+// action. They are shown before any call that only has a good rank.
 #ifndef GRADING_TRACE_ACCUSED_H
 #define GRADING_TRACE_ACCUSED_H
 

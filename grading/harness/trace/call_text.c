@@ -213,6 +213,26 @@ static char *reply_text(const struct timeline *run, const struct printer *p,
     return text;
 }
 
+static bool has_ended_by(const struct timeline *run, const struct call *call,
+                         enum rpc_reason reason)
+{
+    return call->end != NO_ITEM &&
+           run->items[call->end].step->event->head.reason == reason;
+}
+
+// The caller's timeout may be the mistake, so the text says how long it was.
+static char *late_reply_text(const struct timeline *run,
+                             const struct printer *p, const struct call *call)
+{
+    int64_t waited_ns = run->items[call->end].time_ns - call_sent_ns(run, call);
+    char *remark =
+        xasprintf(" (reply not received: the call timed out after %.0f ms)",
+                  (double)waited_ns / 1e6);
+    char *text = reply_text(run, p, call->reply, remark);
+    free(remark);
+    return text;
+}
+
 // Returns whether the handler returned without replying, which closes the
 // connection. A crash or stop also closes it, but only a running server
 // receives further requests afterward.
@@ -249,10 +269,11 @@ char *call_text_outcome(const struct timeline *run, const struct printer *p,
                                             : "no reply");
     if (call->lost_reply != NO_ITEM)
         return reply_text(run, p, call->lost_reply, " (reply lost)");
-    if (call->reply != NO_ITEM && call->end != NO_ITEM &&
-        run->items[call->end].step->event->head.reason == RPC_REASON_MALFORMED)
+    if (call->reply != NO_ITEM && has_ended_by(run, call, RPC_REASON_MALFORMED))
         return reply_text(run, p, call->reply,
                           " (the caller cannot decode this)");
+    if (call->reply != NO_ITEM && has_ended_by(run, call, RPC_REASON_TIMEOUT))
+        return late_reply_text(run, p, call);
     if (call->reply != NO_ITEM)
         return reply_text(run, p, call->reply, " (reply not received)");
     if (call->lost != NO_ITEM)
@@ -384,11 +405,16 @@ static void put_repetitions(FILE *out, const struct timeline *run,
         series->count == (size_t)__builtin_popcountll(series->targets) &&
         last_ms == call_text_ms(p, call_sent_ns(run, series->first));
     // Requests that were recorded only in part may differ in the rest.
-    if (series->count > 1 && !is_broadcast)
-        fprintf(out, "; %zu %s until %.0f ms", series->count,
-                timeline_is_whole(run, series->first->send) ? "times"
-                                                            : "such calls",
-                last_ms);
+    const char *times =
+        timeline_is_whole(run, series->first->send) ? "times" : "such calls";
+    bool is_held =
+        call_is_answered(run, series->last) && call_is_slow(run, series->last);
+    if (series->count > 1 && !is_broadcast && is_held)
+        fprintf(out, "; %zu %s, the last from %.0f to %.0f ms", series->count,
+                times, last_ms,
+                call_text_ms(p, run->items[series->last->end].time_ns));
+    else if (series->count > 1 && !is_broadcast)
+        fprintf(out, "; %zu %s until %.0f ms", series->count, times, last_ms);
     else if (!call_is_by_client(run, series->last))
         put_similar(out, run, p, series->last);
 }

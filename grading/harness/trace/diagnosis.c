@@ -19,7 +19,6 @@
 
 #include "common/runtime/alloc.h"
 #include "common/runtime/postmortem.h"
-#include "common/runtime/unsolved.h"
 #include "grading/harness/check/hint_lines.h"
 #include "grading/harness/check/source.h"
 #include "grading/harness/trace/call_text.h"
@@ -272,47 +271,6 @@ char *diagnosis_text(const struct timeline *run, const struct printer *p,
                 checks[check](&d, &run->story->stacks[i]);
     if (!timeline_has(run, FOCUS_PASSED))
         check_freed(&d);
-    fclose(out);
-    return text;
-}
-
-// Returns the stub that the node has called and survived, as in "3b catch_up",
-// or "". A node records only one (common/runtime/unsolved.h).
-static const char *stub_of(const struct story_node *node)
-{
-    if (node->counts == NULL)
-        return "";
-    const char *record = count_life(node->counts)->unsolved;
-    bool is_text = memchr(record, '\0', COUNT_UNSOLVED_MAX) != NULL;
-    return is_text && record[0] == UNSOLVED_YET ? record + 1 : "";
-}
-
-// Prints one line for each stub, with the nodes that have called it.
-static void print_stubs(FILE *out, const struct story *story)
-{
-    bool is_named[FAULT_NODES_MAX] = {false};
-    for (size_t i = 0; i < story->node_count; i++) {
-        const char *stub = stub_of(&story->nodes[i]);
-        if (is_named[i] || stub[0] == '\0')
-            continue;
-        for (size_t k = i; k < story->node_count; k++) {
-            if (strcmp(stub_of(&story->nodes[k]), stub) != 0)
-                continue;
-            fprintf(out, "%s ", story->nodes[k].name);
-            is_named[k] = true;
-        }
-        int part = (int)strcspn(stub, " ");
-        fprintf(out, "called%s (part %.*s), which is still a stub\n",
-                stub + part, part, stub);
-    }
-}
-
-char *diagnosis_stubs(const struct timeline *run)
-{
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    print_stubs(out, run->story);
     fclose(out);
     return text;
 }

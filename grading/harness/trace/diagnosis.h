@@ -22,10 +22,6 @@
 char *diagnosis_text(const struct timeline *run, const struct printer *p,
                      bool quotes);
 
-// Returns a line for each function that nodes have called although it is not
-// written yet, or "" if there is none. The caller frees the text.
-char *diagnosis_stubs(const struct timeline *run);
-
 // Returns the nodes' hints (common/runtime/hint.h), one per line. The caller
 // frees the text.
 char *diagnosis_hints(const struct timeline *run);

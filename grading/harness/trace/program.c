@@ -400,7 +400,6 @@ static void write_waits(const struct options *o, const struct story *s)
     write_story(o, &timeline, &p);
     note_prints(o, s);
     write_part(o, "lead", diagnosis_text(&timeline, &p, o->source));
-    write_part(o, "stubs", diagnosis_stubs(&timeline));
     write_part(o, "hints", diagnosis_hints(&timeline));
     timeline_release(&timeline);
 }

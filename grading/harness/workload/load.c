@@ -12,6 +12,7 @@
 #include "common/runtime/random.h"
 #include "common/runtime/world.h"
 #include "grading/harness/check/expect.h"
+#include "grading/harness/check/trial.h"
 #include "grading/harness/workload/load_private.h"
 #include "grading/recorder.h"
 
@@ -25,6 +26,7 @@ enum {
 
 struct load *load_begin(struct cluster *c, const struct load_spec *spec)
 {
+    trial_note_chance();
     struct load *l = xcalloc(1, sizeof *l);
     l->c = c;
     l->spec = *spec;

@@ -601,7 +601,9 @@ static const char *tell_earlier(struct story *s)
     if (count == 0 || (count == 1 && end == NULL))
         return NULL;
     if (count == 1)
-        tell(s, NULL, "%w came too late: that was over when %w had returned",
+        tell(s, NULL,
+             "%w is out of date: it was called after %w had returned, so it "
+             "must see that state or a newer one",
              late[0], end);
     else if (count == 2)
         tell(s, NULL,

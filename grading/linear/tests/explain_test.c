@@ -99,7 +99,9 @@ START_TEST(each_reason_has_its_name)
                LINEAR_STALE, "c3's Get saw 'a;', which had certainly been");
     expect_why(PUT("c1", "a;", 1, 2) PUT("c1", "b;", 3, 9) GET("c2", "b;", 5, 6)
                    GET("c3", "a;", 7, 8),
-               LINEAR_STALE, "that was over when c2's Get = 'b;' had returned");
+               LINEAR_STALE,
+               "c3's Get = 'a;' is out of date: it was called after c2's Get = "
+               "'b;' had returned");
     expect_why(APPEND("c1", "a;", 1, 3, "null")
                    APPEND("c2", "b;", 2, 4, "null"),
                LINEAR_LOST_UPDATE,

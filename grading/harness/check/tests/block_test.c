@@ -13,6 +13,7 @@
 
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/rule.h"
+#include "grading/harness/check/source.h"
 #include "grading/harness/check/unit.h"
 
 // Expects `wanted` in the report about the test "s: one log" of `program`,
@@ -134,6 +135,29 @@ START_TEST(a_section_is_cited_without_a_line)
 }
 END_TEST
 
+// Without a MANIFEST, every file of a lab counts as the student's.
+START_TEST(a_stack_reaches_all_of_the_students_frames)
+{
+    struct source_stack stack = {
+        .frames = {{"common/rpc/client.c", "rpc_call", 1},
+                   {"lab9-x/a.c", "send_round", 2},
+                   {"lab9-x/a.c", "run_rounds", 3},
+                   {"lab9-x/a.c", "propose", 4},
+                   {"lab9-x/tests/mock.c", "relay", 5},
+                   {"lab9-x/b.c", "choose_deadline", 6}},
+        .count = 6};
+    source_mark(&stack);
+    char text[1000] = "";
+    FILE *out = fmemopen(text, sizeof text, "w");
+    source_print(out, 0, &stack, false);
+    fclose(out);
+    ck_assert_str_eq(text, "lab9-x/a.c:2 (send_round)\n"
+                           "from lab9-x/a.c:3 (run_rounds)\n"
+                           "from lab9-x/a.c:4 (propose)\n"
+                           "from lab9-x/b.c:6 (choose_deadline)\n");
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     // Each row has a part, a name, a test, and a time limit (0: the default).
@@ -142,6 +166,8 @@ int main(int argc, char **argv)
          a_rule_is_cited_only_for_its_own_checks, 0},
         {"check", "a section is cited without a line number",
          a_section_is_cited_without_a_line, 0},
+        {"check", "a stack reaches all of the student's frames",
+         a_stack_reaches_all_of_the_students_frames, 0},
         {"check", "the command for gdb fits the test",
          command_for_gdb_fits_the_test, 0},
         {"check", "commands name the lab as it was typed",

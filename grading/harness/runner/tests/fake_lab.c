@@ -68,6 +68,8 @@ static void run_fake_test(void *name)
     // an unwritten function of part a, or the kind of the failure below.
     if (is_listed_in("TO_DO", title))
         unit_unsolved("a core_step");
+    if (is_listed_in("DRAWS", title))
+        trial_note_chance();
     if (is_listed_in("HANGS", title))
         trial_declare(FINDING_WAITED);
     if (is_listed_in("CRASHES", title))

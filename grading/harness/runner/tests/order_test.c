@@ -233,6 +233,30 @@ START_TEST(a_slow_basic_test_is_not_awaited)
 }
 END_TEST
 
+// A random test's failure has no such limit, while a scripted test still runs.
+START_TEST(a_scripted_test_is_awaited)
+{
+    fake_lab_start("FAILS='nodes sim: script,nodes sim: crowd' "
+                   "HELD='nodes sim: script' \"$RUN\" -j 4 " PROGRAMS);
+    clock_sleep_ms(5000); // longer than early.c waits for other tests
+    fake_lab_release_held();
+    terminal_expect_exit(1);
+    assert_said(terminal_output(), "the mistake in nodes sim: script");
+    assert_not_said(terminal_output(), "the mistake in nodes sim: crowd");
+}
+END_TEST
+
+// "script" has not declared that it is random. It then counts as much as
+// "crowd", whose crash is the better explanation.
+START_TEST(a_test_that_draws_is_not_scripted)
+{
+    fake_lab_start("DRAWS='nodes sim: script' FAILS='nodes sim: script' "
+                   "CRASHES='nodes sim: crowd' \"$RUN\" ./cluster_test-sim");
+    terminal_expect_exit(1);
+    assert_said(terminal_output(), "T='nodes sim: crowd'");
+}
+END_TEST
+
 // The failure in part b is shown early. A more basic test fails afterward, so
 // the runner must explain that one too.
 START_TEST(the_last_screen_has_the_most_basic_failure)
@@ -365,6 +389,11 @@ int main(int argc, char **argv)
          the_last_screen_has_the_most_basic_failure, 0},
         {"runner", "an explanation does not wait for a slow basic test",
          a_slow_basic_test_is_not_awaited, 0},
+        {"runner", "a random test's failure waits for the scripted tests",
+         a_scripted_test_is_awaited, 0},
+        {"runner",
+         "a test that draws random numbers does not count as scripted",
+         a_test_that_draws_is_not_scripted, 0},
         {"runner", "only a terminal skips tests whose simulation has hung",
          a_terminal_skips_tests_that_hung_in_simulation, 0},
         {"runner", "a crash counts as a hang in a part that has hung",

@@ -11,7 +11,6 @@
 #include "grading/harness/check/block.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/trace/account.h"
-#include "grading/harness/trace/diagnosis.h"
 #include "grading/harness/trace/tests/fixture.h"
 
 enum {
@@ -39,20 +38,11 @@ static void add_noise(struct fixture *f)
         add_action(f, "cut links between s1 and s2", FACT_FAULT, SERVER, 0);
 }
 
-// Writes the file `stubs`, and prints the contents of the file `story`.
-static void print_parts(const struct timeline *run, const struct printer *p)
-{
-    char *stubs = diagnosis_stubs(run);
-    fixture_write("stubs", stubs);
-    free(stubs);
-    account_print(run, p);
-}
-
 // Returns the report on a terminal of one row, which the caller frees. Frees
 // the fixture.
 static char *screen_of(struct fixture *f)
 {
-    char *story = fixture_text(f, print_parts);
+    char *story = fixture_text(f, account_print);
     fixture_write("story", story);
     free(story);
     struct trial trial = {.cause = CAUSE_CHECK, .message = (char[]){"wrong"}};
@@ -170,15 +160,41 @@ START_TEST(the_call_before_refusals_is_shown)
 }
 END_TEST
 
-START_TEST(nodes_that_called_a_stub_are_named)
+// As in "ms from the resume until c1 has an answer": the check declares
+// nothing.
+START_TEST(the_last_stage_is_shown)
 {
     struct fixture *f = fixture_new();
-    count_set_unsolved(f->story.nodes[SERVER].counts, "?3b catch_up");
-    count_set_unsolved(f->story.nodes[BACKUP].counts, "?3b catch_up");
     add_noise(f);
-    expect_parts(
-        screen_of(f),
-        "stub   s1 s2 called catch_up (part 3b), which is still a stub\n");
+    add_event_between(f, CLIENT, TRACE_SEND, CLIENT, SERVER, 1, "\x0a\x04held");
+    add_action(f, "resume s2", FACT_RESUMED, BACKUP, 0);
+    add_call_between(f, BACKUP, SERVER, 2, "\x0a\x05\x66irst", "");
+    add_event_between(f, CLIENT, TRACE_ANSWER, CLIENT, SERVER, 1, "");
+    char *screen = screen_of(f);
+    expect_parts(screen, "\"held\"", "resume s2", "\"first\"");
+}
+END_TEST
+
+START_TEST(a_request_that_outlives_its_client_is_shown)
+{
+    struct fixture *f = fixture_with_focus("waited 0 0 \n");
+    add_event_between(f, CLIENT, TRACE_SEND, CLIENT, SERVER, 1, "\x0a\x04held");
+    add_action(f, "kill c1", FACT_DEAD, CLIENT, 0);
+    add_noise(f);
+    expect_parts(screen_of(f), "\"held\"");
+}
+END_TEST
+
+// The calls before and after the Get are about other keys.
+START_TEST(omitted_calls_are_marked)
+{
+    struct fixture *f =
+        fixture_with_focus("operation 1005000000 1008000000 c1\nkey 0 0 k\n");
+    add_named_call(f, "KeyValue.Get", CLIENT, SERVER, "\x12\x01i", "");
+    add_named_call(f, "KeyValue.Get", CLIENT, SERVER, get, "");
+    add_named_call(f, "KeyValue.Get", CLIENT, SERVER, "\x12\x01j", "");
+    expect_parts(screen_of(f), "\n  ... 5 ms c1 to s1: Get(\"k\")",
+                 "\n  ...\n");
 }
 END_TEST
 
@@ -199,8 +215,12 @@ int main(int argc, char **argv)
          a_dead_clients_last_call_is_shown, 0},
         {"grading", "the call that a server ran before its refusals is shown",
          the_call_before_refusals_is_shown, 0},
-        {"grading", "nodes that have called a stub are named",
-         nodes_that_called_a_stub_are_named, 0},
+        {"grading", "the calls around the test's last action are shown",
+         the_last_stage_is_shown, 0},
+        {"grading", "a request that outlives its client is shown",
+         a_request_that_outlives_its_client_is_shown, 0},
+        {"grading", "dots mark the calls that are left out",
+         omitted_calls_are_marked, 0},
     };
     return unit_main(argc, argv, "accused", tests,
                      sizeof tests / sizeof tests[0]);
