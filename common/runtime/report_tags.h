@@ -8,6 +8,7 @@
 // A line begins with one of these.
 #define REPORT_TAG_MUTEX "mutex "
 #define REPORT_TAG_DEADLOCK "deadlock: "
+#define REPORT_TAG_CALLER "      from " // then "file:line (function)"
 
 // These follow a thread's name.
 #define REPORT_TAG_SIGNAL " ends by signal "

@@ -12,7 +12,8 @@ void not_implemented(const char *what)
     struct self *self = self_get();
     if (self->on_unsolved != NULL)
         self->on_unsolved(self->arg, what);
-    fprintf(output_reports(), "not implemented: %s\n", what);
+    else
+        fprintf(output_reports(), "not implemented: %s\n", what);
     process_leave(UNSOLVED_STATUS);
 }
 

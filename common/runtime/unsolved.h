@@ -10,7 +10,8 @@ enum {
 };
 
 // `what` is part and function: "3a acceptor_prepare". Records it for the
-// harness (on_unsolved in self.h), prints it to stderr and ends the node with
+// harness (on_unsolved in self.h), which knows whether it explains a failure.
+// Without a harness, prints it to stderr. Then ends the node with
 // UNSOLVED_STATUS. Any thread.
 _Noreturn void not_implemented(const char *what);
 

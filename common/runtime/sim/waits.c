@@ -299,7 +299,28 @@ static void print_others(FILE *out, const struct thread **shown, char **places,
     fputs(others > 0 ? "\n" : "", out);
 }
 
-static void print_picture(FILE *out, struct picture *p)
+// The innermost frame is often in given code, and the mistake in a caller.
+static void print_callers(FILE *out, const struct thread *t)
+{
+    if (t->state != THREAD_WAITING || t->node->code.begin == NULL)
+        return;
+    uint32_t offsets[STACK_FRAMES];
+    const void *where[STACK_FRAMES];
+    char *places[STACK_FRAMES];
+    size_t count = sim_stack_walk(t, t->frame, offsets, STACK_FRAMES);
+    if (count < 2)
+        return;
+    for (size_t i = 1; i < count; i++)
+        where[i - 1] = t->node->code.begin + offsets[i];
+    places_find(where, count - 1, places);
+    for (size_t i = 0; i < count - 1; i++) {
+        fprintf(out, REPORT_TAG_CALLER "%s\n", places[i]);
+        free(places[i]);
+    }
+}
+
+// With `has_lead`, the first thread is the one that the others wait for.
+static void print_picture(FILE *out, struct picture *p, bool has_lead)
 {
     const void *where[THREADS_MAX];
     char *places[THREADS_MAX];
@@ -316,6 +337,8 @@ static void print_picture(FILE *out, struct picture *p)
         if (t == NULL)
             continue;
         print_thread(out, t, places[i]);
+        if (has_lead && i == 0)
+            print_callers(out, t);
         if (t->what != NULL && strcmp(t->what, STACK_WAITS_REPLY) != 0)
             print_others(out, p->shown, places, i, p->count);
     }
@@ -337,7 +360,7 @@ void sim_print_waits(FILE *out, bool all)
             (sim_now_ns() - SIM_START_NS) / NS_PER_MS);
     print_circle(out);
     print_locks(out);
-    print_picture(out, &p);
+    print_picture(out, &p, !all);
     if (p.count == 0)
         fprintf(out, "  no thread waits for another one\n");
 }

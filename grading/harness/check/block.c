@@ -14,6 +14,7 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/form.h"
 #include "common/runtime/process.h"
+#include "common/runtime/report_tags.h"
 #include "grading/harness/check/again.h"
 #include "grading/harness/check/crash.h"
 #include "grading/harness/check/focus.h"
@@ -327,6 +328,13 @@ static void add_states(struct screen *s, const struct block *b, char *states)
     }
 }
 
+static bool is_students_caller(const char *line)
+{
+    struct symbol frame;
+    return sscanf(line, REPORT_TAG_CALLER "%127[^:]", frame.file) == 1 &&
+           source_is_students(&frame);
+}
+
 // Below its heading, the file begins with the thread that others wait for. It
 // is a lead only if a client waits: an idle thread waits in correct code.
 static void add_threads(struct screen *s, const struct block *b)
@@ -338,8 +346,10 @@ static void add_threads(struct screen *s, const struct block *b)
     char *all = read_kept(b, "log/waits");
     char *rest = all;
     for (int i = 0; i < LIST_LINES && rest != NULL; i++) {
-        add_text(s, is_lead && i == 1 ? AFTER_NEEDED : SCREEN_WHOLE, NULL,
-                 xstrdup(strsep(&rest, "\n")));
+        const char *line = strsep(&rest, "\n");
+        bool is_shown = is_lead && (i == 1 || is_students_caller(line));
+        add_text(s, is_shown ? AFTER_NEEDED : SCREEN_WHOLE, NULL,
+                 xstrdup(line));
     }
     free(all);
 }

@@ -42,13 +42,13 @@ enum test_world rank_world_of(const char *program)
 // runs with up to that many faults. `load` marks a test with many clients at
 // once, and `published_seeds` one that needs many seeds to reach a rare case.
 static enum complexity complexity_of(const struct graded_test *test,
-                                     bool is_random)
+                                     struct run_conditions conditions)
 {
     if (test->generated || test->faults > 0)
         return GENERATED_FAULTS;
-    if (test->load || is_random)
+    if (test->load || conditions.is_random)
         return RANDOM;
-    if (test->published_seeds > 0)
+    if (test->published_seeds > 0 || conditions.is_slow)
         return RARE_CASE;
     return test->has_sequences ? SEQUENCES : SCRIPTED;
 }
@@ -81,7 +81,7 @@ static unsigned position_of(const struct graded_test *test, unsigned step_line,
 
 struct rank rank_make(const char *program, const struct graded_test *test,
                       unsigned step_line, size_t index, enum cause cause,
-                      bool is_random)
+                      struct run_conditions conditions)
 {
     enum test_world world = rank_world_of(program);
     unsigned section = section_number(test->section);
@@ -97,8 +97,8 @@ struct rank rank_make(const char *program, const struct graded_test *test,
     int form = setting_is_simulated(program) ? 0 : 1;
     struct rank rank;
     snprintf(rank.text, sizeof rank.text, "%d%d%d %06u %06u %d %.16s",
-             (int)world, (int)complexity_of(test, is_random), (int)cause, first,
-             second, form, basename(program));
+             (int)world, (int)complexity_of(test, conditions), (int)cause,
+             first, second, form, basename(program));
     return rank;
 }
 

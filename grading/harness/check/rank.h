@@ -6,8 +6,9 @@
 //
 //   1. Unit tests, then tests with simulated nodes, then tests with processes.
 //   2. Scripted tests, then generated sequences of calls, then scripted
-//      tests with many seeds for a rare case, then tests with many clients or
-//      random choices, then tests whose faults are enumerated or generated.
+//      tests on the slow network or with many seeds for a rare case, then tests
+//      with many clients or random choices, then tests whose faults are
+//      enumerated or generated.
 //   3. The cause of the failure, in the order of enum cause. A test of a
 //      limit that has timed out comes last.
 //   4. For unit tests, the section of the assignment. For other tests, their
@@ -36,6 +37,12 @@ enum cause {
     CAUSE_OTHER, // the test has failed outside of its steps, or has passed
 };
 
+// What a run has turned out to be, beyond what its test declares.
+struct run_conditions {
+    bool is_random; // it has left something to chance (trial_note_chance)
+    bool is_slow;   // it had the slow network (slow_network.h)
+};
+
 // Compare two ranks with strcmp. Their text has no other meaning.
 struct rank {
     char text[64];
@@ -46,11 +53,10 @@ enum test_world rank_world_of(const char *program);
 
 // Returns the rank of a result of `test`, which has the position `index` in the
 // test program with the path `program`. `step_line` is the test's line in the
-// list of the step that is run, or else 0. `is_random` says that the run has
-// left something to chance (trial_note_chance).
+// list of the step that is run, or else 0.
 struct rank rank_make(const char *program, const struct graded_test *test,
                       unsigned step_line, size_t index, enum cause cause,
-                      bool is_random);
+                      struct run_conditions conditions);
 
 bool rank_is_scripted(const struct rank *rank);
 

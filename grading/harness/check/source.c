@@ -85,7 +85,7 @@ static bool is_given(const struct symbol *frame)
     return found;
 }
 
-static bool is_students(const struct symbol *frame)
+bool source_is_students(const struct symbol *frame)
 {
     return is_lab_or_test(frame) && !is_test(frame) && !is_given(frame);
 }
@@ -102,7 +102,7 @@ void source_mark(struct source_stack *s)
         const struct symbol *frame = &s->frames[i];
         if (!is_lab_or_test(frame) || frame->line == 0)
             continue;
-        s->is_students = is_students(frame);
+        s->is_students = source_is_students(frame);
         if (s->is_students || s->first == s->count)
             s->first = i;
     }
@@ -128,7 +128,7 @@ static void find_recent(struct source_stack *s, const char *program,
     struct symbol functions[STACK_FRAMES];
     symbols_find(program, note->frames + start, count, functions);
     for (size_t i = 0; i < count && s->recent_count < SOURCE_RECENT; i++)
-        if (is_students(&functions[i]))
+        if (source_is_students(&functions[i]))
             s->recent[s->recent_count++] = functions[i];
 }
 
@@ -271,7 +271,7 @@ static void print_callers(FILE *out, int indent, const struct source_stack *s,
     for (size_t i = s->first + 1; i < s->count; i++) {
         const struct symbol *frame = &s->frames[i];
         if (!is_lab_or_test(frame) || frame->line == 0 || is_repeat(s, i) ||
-            (shown >= limit && !is_students(frame)))
+            (shown >= limit && !source_is_students(frame)))
             continue;
         print_place(out, indent, "from ", frame, "");
         if (shown < quoted)

@@ -54,6 +54,9 @@ void source_find(struct source_stack *s, const char *program,
 // Chooses the marked frame, for a caller that has filled in the frames itself.
 void source_mark(struct source_stack *s);
 
+// Returns whether the frame's file is one that the student wrote.
+bool source_is_students(const struct symbol *frame);
+
 // Returns whether any frame is in a lab's code, not counting tests.
 bool source_is_in_lab(const struct source_stack *s);
 

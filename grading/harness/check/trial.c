@@ -562,6 +562,7 @@ static void name_slow_network(struct trial *t)
     char *message = xasprintf("on a slow network: %s", t->message);
     free(t->message);
     t->message = message;
+    t->conditions.is_slow = true;
 }
 
 // Keeps the rule and the subjects of the check that failed.
@@ -571,7 +572,7 @@ static void keep_check(struct trial *t)
     memcpy(t->rule.sentence, page->rule.sentence, sizeof t->rule.sentence - 1);
     t->stack = page->crash.stack;
     t->hints = page->crash.hints;
-    t->is_random = page->is_random;
+    t->conditions.is_random = page->is_random;
     t->could_observe = page->scenario.could_observe;
     t->wrong_answer = t->finding == FINDING_WRONG_ANSWER;
     t->waited =

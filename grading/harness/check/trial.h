@@ -32,10 +32,10 @@ struct trial {
     bool wrong_answer;  // it has failed, since a client got one: rule.h
     bool waited;        // it has failed only since it waited too long
     bool could_observe; // see unit_observes (scenario.h)
-    bool is_random;     // see trial_note_chance
-    int exit_status;    // of a test's process that has exited early; else 0
-    int signal;         // that ended it, except at a timeout; else 0
-    char *to_do; // owned; "II job_request" is not implemented; NULL: all is
+    struct run_conditions conditions;
+    int exit_status; // of a test's process that has exited early; else 0
+    int signal;      // that ended it, except at a timeout; else 0
+    char *to_do;     // owned; "II job_request" is not implemented; NULL: all is
     bool hides_wrong_answer;    // that function returned, and a client got one
     struct trial_rule rule;     // of the check that failed: rule.h
     struct scenario_list calls; // in the message

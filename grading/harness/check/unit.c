@@ -177,11 +177,11 @@ static int line_in_step(const char *suite, const struct graded_test *test)
 
 static struct rank rank_of(const struct run *run,
                            const struct graded_test *test, enum cause cause,
-                           bool is_random)
+                           struct run_conditions conditions)
 {
     return rank_make(run->program, test,
                      (unsigned)line_in_step(run->suite, test),
-                     (size_t)(test - run->tests), cause, is_random);
+                     (size_t)(test - run->tests), cause, conditions);
 }
 
 static bool wanted(const struct run *run, const struct graded_test *test)
@@ -269,7 +269,7 @@ static void add_row(struct run *run, const struct graded_test *test,
     end->wrong_answer = t->wrong_answer;
     end->waited = t->waited;
     end->exit_status = t->exit_status;
-    end->rank = rank_of(run, test, end->cause, t->is_random);
+    end->rank = rank_of(run, test, end->cause, t->conditions);
     char *about = row_about(run->suite, run->program, test);
     char *row = row_make(about, end);
     fputs(row, run->rows);
@@ -610,7 +610,8 @@ static int write_list(const struct run *run)
     for (size_t i = 0; i < run->count; i++)
         if (wanted(run, &run->tests[i]))
             listing_write(file, i, run->suite, run->program, &run->tests[i],
-                          rank_of(run, &run->tests[i], CAUSE_OTHER, false));
+                          rank_of(run, &run->tests[i], CAUSE_OTHER,
+                                  (struct run_conditions){0}));
     return fclose(file) == 0 ? 0 : 1;
 }
 

@@ -68,6 +68,9 @@ struct account {
     const struct printer *p;
     struct line *lines; // owned
     size_t count;
+    // Whether the service has been called, or a node has ended. Until then, a
+    // start is only a part of the setup.
+    bool is_in_use;
     bool has_begun; // whether the test has done more than set up nodes
 };
 
@@ -132,6 +135,7 @@ static void add_gap(struct account *a, int64_t time_ns)
 static void add_series(struct account *a, const struct series *series)
 {
     int rank = screen_rank_of(a->run, series);
+    a->is_in_use = a->is_in_use || call_is_by_client(a->run, series->first);
     int64_t time_ns = a->run->items[call_effect(series->first)].time_ns;
     if (rank == SCREEN_NEVER) {
         if (time_ns <= a->run->end_ns)
@@ -235,7 +239,11 @@ static void add_action(struct account *a, size_t item)
     char *text = is_start ? start_text(a, item)
                           : xasprintf("%s%s", is_plan ? "will " : "",
                                       run->items[item].action);
-    add_action_line(a, run->items[item].time_ns, text, kind_of(run, item));
+    enum line_kind kind =
+        is_start && !a->is_in_use ? LINE_MINOR : kind_of(run, item);
+    a->is_in_use = a->is_in_use || kind == LINE_TEST_CALL ||
+                   timeline_effect(run, item, FACT_DEAD) != NULL;
+    add_action_line(a, run->items[item].time_ns, text, kind);
     free(text);
 }
 
