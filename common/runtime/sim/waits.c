@@ -163,6 +163,7 @@ static void print_locks(FILE *out)
 struct picture {
     const struct thread *shown[THREADS_MAX];
     size_t count;
+    bool is_of_test; // the test's own calls wait for these threads
 };
 
 static bool waits_for(const struct thread *t, const char *what)
@@ -213,7 +214,8 @@ static void choose(struct picture *p, bool all)
     for (const struct thread *t = sim_threads(); t != NULL && !all; t = t->next)
         if (t->node->number == 0 && waits_for(t, STACK_WAITS_REPLY))
             follow(p, t);
-    if (p->count > 0)
+    p->is_of_test = p->count > 0;
+    if (p->is_of_test)
         return;
     for (const struct thread *t = sim_threads(); t != NULL; t = t->next)
         if (!is_idle(t) && !is_asking(t) && p->count < THREADS_MAX &&
@@ -244,15 +246,24 @@ static bool waits_for_thread(const struct thread *t)
     return false;
 }
 
+// A thread that serves no request, such as one that pings, may just happen to
+// be waiting.
+static bool is_awaited(const struct picture *p, const struct thread *t)
+{
+    return p->is_of_test || t->task.method != NULL;
+}
+
 // The threads that others wait for come first: a screen may have room for one.
 static void put_ends_first(struct picture *p)
 {
     const struct picture old = *p;
     p->count = 0;
-    for (int follows = 0; follows < 2; follows++)
-        for (size_t i = 0; i < old.count; i++)
-            if (waits_for_thread(old.shown[i]) == follows)
-                p->shown[p->count++] = old.shown[i];
+    for (int awaited = 1; awaited >= 0; awaited--)
+        for (int follows = 0; follows < 2; follows++)
+            for (size_t i = 0; i < old.count; i++)
+                if (is_awaited(p, old.shown[i]) == awaited &&
+                    waits_for_thread(old.shown[i]) == follows)
+                    p->shown[p->count++] = old.shown[i];
 }
 
 static void print_thread(FILE *out, const struct thread *t, const char *place)
@@ -337,7 +348,7 @@ static void print_picture(FILE *out, struct picture *p, bool has_lead)
         if (t == NULL)
             continue;
         print_thread(out, t, places[i]);
-        if (has_lead && i == 0)
+        if (has_lead && i == 0 && is_awaited(p, t))
             print_callers(out, t);
         if (t->what != NULL && strcmp(t->what, STACK_WAITS_REPLY) != 0)
             print_others(out, p->shown, places, i, p->count);

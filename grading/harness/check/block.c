@@ -191,7 +191,11 @@ static bool is_explained_by_code(const struct block *b)
 {
     static const char by_signal[] = "Received signal"; // Check's words
     const struct trial *t = b->trial;
-    return strncmp(t->message, by_signal, strlen(by_signal)) == 0 &&
+    const char *message = t->message;
+    size_t prefix = strlen(TRIAL_ON_SLOW_NETWORK);
+    if (strncmp(message, TRIAL_ON_SLOW_NETWORK, prefix) == 0)
+        message += prefix;
+    return strncmp(message, by_signal, strlen(by_signal)) == 0 &&
            (t->stack.cause[0] != '\0' || block_has_file(b, ".", "lead"));
 }
 
@@ -297,13 +301,17 @@ static void add_story(struct screen *s, const struct block *b)
     fclose(file);
 }
 
-// Does the line "s1 s2: STATE" begin with a node that the check has asked?
+// Does the line "s1 s2: STATE" begin with a node that the check has asked, or
+// with the server of the failing call?
 static bool is_in_focus(const struct focus *focus, const char *line)
 {
     char *names = xasprintf("%.*s", (int)strcspn(line, ":"), line);
     bool found = false;
-    for (char *rest = names; rest != NULL && !found;)
-        found = focus_find(focus, FOCUS_NODE, strsep(&rest, " ")) != NULL;
+    for (char *rest = names; rest != NULL && !found;) {
+        const char *name = strsep(&rest, " ");
+        found = focus_find(focus, FOCUS_NODE, name) != NULL ||
+                focus_find(focus, FOCUS_SERVER, name) != NULL;
+    }
     free(names);
     return found;
 }
@@ -328,15 +336,45 @@ static void add_states(struct screen *s, const struct block *b, char *states)
     }
 }
 
-static bool is_students_caller(const char *line)
+// `place` begins with "file:line".
+static bool is_in_students_file(const char *place)
 {
     struct symbol frame;
-    return sscanf(line, REPORT_TAG_CALLER "%127[^:]", frame.file) == 1 &&
+    return sscanf(place, "%127[^:]", frame.file) == 1 &&
            source_is_students(&frame);
 }
 
-// Below its heading, the file begins with the thread that others wait for. It
-// is a lead only if a client waits: an idle thread waits in correct code.
+// Below its heading, log/waits begins with a thread, and lists its callers if
+// others wait for it. Returns that thread with the callers that the student
+// wrote (owned), or NULL if none of its code is the student's.
+static char *awaited_thread(char *waits)
+{
+    strsep(&waits, "\n");
+    const char *thread = strsep(&waits, "\n");
+    const char *place = thread != NULL ? strstr(thread, ", at ") : NULL;
+    if (place == NULL || waits == NULL ||
+        strstr(waits, REPORT_TAG_CALLER) == NULL)
+        return NULL;
+    bool is_students = is_in_students_file(place + strlen(", at "));
+    char *text = xstrdup(thread);
+    while (waits != NULL) {
+        const char *line = strsep(&waits, "\n");
+        size_t tag = strlen(REPORT_TAG_CALLER);
+        if (strncmp(line, REPORT_TAG_CALLER, tag) != 0 ||
+            !is_in_students_file(line + tag))
+            continue;
+        char *longer = xasprintf("%s\n%s", text, line);
+        free(text);
+        text = longer;
+        is_students = true;
+    }
+    if (is_students)
+        return text;
+    free(text);
+    return NULL;
+}
+
+// A thread is a lead only if a client waits: idle threads wait in correct code.
 static void add_threads(struct screen *s, const struct block *b)
 {
     struct focus focus;
@@ -344,13 +382,11 @@ static void add_threads(struct screen *s, const struct block *b)
     bool is_lead = focus_find(&focus, FOCUS_OPERATION, NULL) != NULL &&
                    !block_has_file(b, ".", "lead");
     char *all = read_kept(b, "log/waits");
+    if (b->rows > 0 && is_lead)
+        add_text(s, AFTER_NEEDED, NULL, awaited_thread(all));
     char *rest = all;
-    for (int i = 0; i < LIST_LINES && rest != NULL; i++) {
-        const char *line = strsep(&rest, "\n");
-        bool is_shown = is_lead && (i == 1 || is_students_caller(line));
-        add_text(s, is_shown ? AFTER_NEEDED : SCREEN_WHOLE, NULL,
-                 xstrdup(line));
-    }
+    for (int i = 0; b->rows == 0 && i < LIST_LINES && rest != NULL; i++)
+        add_text(s, SCREEN_WHOLE, NULL, xstrdup(strsep(&rest, "\n")));
     free(all);
 }
 
@@ -628,10 +664,13 @@ static void add_explanation(struct screen *s, const struct block *b)
     add_verdict(s, b);
     if (slow_network_applies(b->test, b->seed) &&
         b->trial->verdict != VERDICT_UNSOLVED)
-        add_text(s, SCREEN_ALWAYS, "slow",
-                 xasprintf("each call takes %d ticks with this seed; are your "
-                           "timeouts long enough, and in milliseconds?",
-                           RULE_SLOW_TICKS));
+        add_text(
+            s, SCREEN_ALWAYS, "slow",
+            xasprintf(
+                "each call takes %d ticks with this seed%s", RULE_SLOW_TICKS,
+                b->trial->cause == CAUSE_CRASH
+                    ? ""
+                    : "; are your timeouts long enough, and in milliseconds?"));
     add_hints(s, b);
     // The rule comes before the events. Details continue the message, unless
     // they are a unit test's list of calls.

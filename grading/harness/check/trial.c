@@ -559,7 +559,7 @@ static void name_slow_network(struct trial *t)
     if (seed == NULL || t->verdict == VERDICT_UNSOLVED ||
         !slow_network_applies(current, strtoull(seed, NULL, 0)))
         return;
-    char *message = xasprintf("on a slow network: %s", t->message);
+    char *message = xasprintf(TRIAL_ON_SLOW_NETWORK "%s", t->message);
     free(t->message);
     t->message = message;
     t->conditions.is_slow = true;

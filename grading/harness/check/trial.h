@@ -16,6 +16,9 @@
 #include "grading/harness/check/row.h"
 #include "grading/harness/check/scenario.h"
 
+// A failure's message begins with this if its run had the slow network.
+#define TRIAL_ON_SLOW_NETWORK "on a slow network: "
+
 struct trial_rule {
     char section[16];
     char sentence[256]; // "": the check has declared none

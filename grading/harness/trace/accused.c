@@ -333,7 +333,7 @@ static void mark_last_stage(const struct survey *s)
         const struct call *call = &run->calls[i];
         if (!precedes_failure(run, call) || call->end == NO_ITEM ||
             call->end < action ||
-            (call->send > action && run->items[call->send].poll))
+            (call->send > action && relevance_is_poll(s, call)))
             continue;
         bool is_new =
             call_is_by_client(run, call) || is_between_servers(s, call);
@@ -385,6 +385,25 @@ static void mark_before_refusals(const struct survey *s,
     mark(last, NEED_EXPLAINS);
 }
 
+// A server that keeps refusing a client may have been refused itself, even if
+// only once.
+static void mark_refusal_of_server(const struct survey *s)
+{
+    const struct timeline *run = s->run;
+    if (!run->has_waited || run->failed == NULL)
+        return;
+    for (size_t i = run->call_count; i-- > 0;) {
+        const struct call *call = &run->calls[i];
+        if (call->source == run->failed->target &&
+            is_between_servers(s, call) &&
+            !relevance_is_of_service(run, call, s->log) &&
+            call_is_answered(run, call) && !streams_is_ok(&s->streams, call)) {
+            mark(call, NEED_EXPLAINS);
+            return;
+        }
+    }
+}
+
 void accused_mark(const struct survey *s)
 {
     mark_operations(s);
@@ -392,6 +411,7 @@ void accused_mark(const struct survey *s)
     mark_slot(s);
     mark_shard(s);
     mark_method(s);
+    mark_refusal_of_server(s);
     if (!has_subject(s->run))
         mark_last_stage(s);
     if (s->run->has_waited || !has_subject(s->run))

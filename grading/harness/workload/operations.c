@@ -280,8 +280,9 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
         unit_answers_begin();
     if (!answer->found)
         cluster_fail(c,
-                     "%s: the value should be '%.*s', and there is none (%s)",
-                     ended, SHOWN, value, status_name(answer));
+                     "%s: the value should be '%.*s', and there is none (%s%s)",
+                     ended, SHOWN, value, status_name(answer),
+                     got.size > 0 ? ", but `found` is false" : "");
     char *rerun = reruns_find_in_value(ended_by, slice_text(value), got);
     cluster_fail_answer(c, "%s: the value should be '%.*s', and is '%.*s'%s%s",
                         ended, SHOWN, value, shown, (const char *)got.data,

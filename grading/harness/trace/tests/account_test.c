@@ -293,7 +293,8 @@ START_TEST(routine_test_actions_are_omitted)
     add_action(f, "skew s1", FACT_SET_UP, 0, 0);
     add_action(f, "start s1", FACT_START, 0, 0);
     add_action(f, "drawn: keys: 3", FACT_DETAIL, 0, 0);
-    add_action(f, "kill s1", FACT_FAULT, SERVER, 0);
+    add_action(f, "kill s1", FACT_DEAD, SERVER, 0);
+    add_action(f, NULL, FACT_FAULT, SERVER, 0);
     add_action(f, "start s2", FACT_START, 0, 0);
     add_action(f, "crash s2", FACT_PLAN, 0, 0);
     add_action(f, "s1: Done(0)", FACT_CALL, 0, 0);
@@ -302,9 +303,9 @@ START_TEST(routine_test_actions_are_omitted)
     expect_exactly(fixture_text(f, account_print),
                    "2008 0    1 ms test: skew s1\n"
                    "1002 1    4 ms test: kill s1; stall s2/pinger #1\n"
-                   "1001 1    5 ms test: start s2\n"
-                   "1000 1    6 ms test: will crash s2\n"
-                   "1000 2    7 ms test: s1: Done(0)\n");
+                   "1001 1    6 ms test: start s2\n"
+                   "1000 1    7 ms test: will crash s2\n"
+                   "1000 2    8 ms test: s1: Done(0)\n");
 }
 END_TEST
 

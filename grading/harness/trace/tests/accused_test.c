@@ -160,6 +160,18 @@ START_TEST(the_call_before_refusals_is_shown)
 }
 END_TEST
 
+START_TEST(the_refusal_that_a_failing_server_got_is_shown)
+{
+    struct fixture *f =
+        fixture_with_focus("waited 0 0 \noperation 1100000000 9000000000 c1\n");
+    add_named_call(f, "Shards.Fetch", SERVER, BACKUP, "\x10\x07", "\x08\x01");
+    add_named_call(f, "Shards.Fetch", SERVER, BACKUP, "\x10\x09", "");
+    add_noise(f);
+    add_event_between(f, CLIENT, TRACE_SEND, CLIENT, SERVER, 1, "");
+    expect_parts(screen_of(f), "Fetch(", "from 7");
+}
+END_TEST
+
 // As in "ms from the resume until c1 has an answer": the check declares
 // nothing.
 START_TEST(the_last_stage_is_shown)
@@ -219,6 +231,8 @@ int main(int argc, char **argv)
          the_last_stage_is_shown, 0},
         {"grading", "a request that outlives its client is shown",
          a_request_that_outlives_its_client_is_shown, 0},
+        {"grading", "the refusal that a failing server has got is shown",
+         the_refusal_that_a_failing_server_got_is_shown, 0},
         {"grading", "dots mark the calls that are left out",
          omitted_calls_are_marked, 0},
     };
