@@ -220,17 +220,18 @@ static bool has_ended_by(const struct timeline *run, const struct call *call,
            run->items[call->end].step->event->head.reason == reason;
 }
 
-// The caller's timeout may be the mistake, so the text says how long it was.
-static char *late_reply_text(const struct timeline *run,
-                             const struct printer *p, const struct call *call)
+// The caller's timeout may be the mistake, so this appends its length to `text`
+// if the call has timed out. Frees `text`.
+static char *with_timeout(const struct timeline *run, const struct call *call,
+                          char *text)
 {
+    if (!has_ended_by(run, call, RPC_REASON_TIMEOUT))
+        return text;
     int64_t waited_ns = run->items[call->end].time_ns - call_sent_ns(run, call);
-    char *remark =
-        xasprintf(" (reply not received: the call timed out after %.0f ms)",
-                  (double)waited_ns / 1e6);
-    char *text = reply_text(run, p, call->reply, remark);
-    free(remark);
-    return text;
+    char *longer =
+        xasprintf("%s; timed out after %.0f ms", text, (double)waited_ns / 1e6);
+    free(text);
+    return longer;
 }
 
 // Returns whether the handler returned without replying, which closes the
@@ -272,16 +273,16 @@ char *call_text_outcome(const struct timeline *run, const struct printer *p,
     if (call->reply != NO_ITEM && has_ended_by(run, call, RPC_REASON_MALFORMED))
         return reply_text(run, p, call->reply,
                           " (the caller cannot decode this)");
-    if (call->reply != NO_ITEM && has_ended_by(run, call, RPC_REASON_TIMEOUT))
-        return late_reply_text(run, p, call);
     if (call->reply != NO_ITEM)
-        return reply_text(run, p, call->reply, " (reply not received)");
+        return with_timeout(
+            run, call,
+            reply_text(run, p, call->reply, " (reply not received)"));
     if (call->lost != NO_ITEM)
         return xstrdup("request lost");
     if (has_handler_returned(run, call))
         return xstrdup("the handler returned without a reply");
     if (call->arrived != NO_ITEM)
-        return xstrdup("arrived, no reply");
+        return with_timeout(run, call, xstrdup("arrived, no reply"));
     if (timeline_is_cut_at(run, call->send, call->source, call->target))
         return xstrdup("unreachable");
     if (call->end == NO_ITEM)

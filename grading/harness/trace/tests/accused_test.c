@@ -168,7 +168,8 @@ START_TEST(the_refusal_that_a_failing_server_got_is_shown)
     add_named_call(f, "Shards.Fetch", SERVER, BACKUP, "\x10\x09", "");
     add_noise(f);
     add_event_between(f, CLIENT, TRACE_SEND, CLIENT, SERVER, 1, "");
-    expect_parts(screen_of(f), "Fetch(", "from 7");
+    add_event_between(f, CLIENT, TRACE_UNKNOWN, CLIENT, SERVER, 1, "");
+    expect_parts(screen_of(f), "Fetch(from 7) -> NOT_YET");
 }
 END_TEST
 
