@@ -281,3 +281,21 @@ def test_a_slow_answer_names_the_holder_of_the_lock(tree):
         screen, _ = screen_of(tree, "1", "sim: idle workers ask seldom")
     assert "RequestTask holds a mutex while it waits" in " ".join(screen.split())
     assert "the mutex was locked at lab1-mapreduce/master.c:" in screen
+
+
+@pytest.mark.long
+def test_a_rule_is_that_of_the_call_and_not_of_a_full_table(tree):
+    """A late success leaves another worker's attempt live."""
+    path = "lab1-mapreduce/job.c"
+    call = "note_done(j, p, task);"
+    mistake = f"if (is_live) {call} else task->done = true, p->done++;"
+    with changed(tree, {path: Path(path).read_text().replace(call, mistake)}):
+        screen, _ = screen_of(tree, "1", "lab1 job: the worker that was silent", "SIM=")
+    assert "rule   A success counts from any worker" in screen
+
+
+@pytest.mark.long
+def test_a_search_names_the_unlock_at_which_it_stalls_a_thread(tree):
+    with changed(tree, tables.plant(bug_of("lab2", "P50"))):
+        screen, _ = screen_of(tree, "2", "search sim: a new backup takes over")
+    assert re.search(r"hint +lab2-pbservice/transfer.c:\d+ \(handle_transfer\)", screen)

@@ -24,8 +24,8 @@ static const char append_x[] = "\x08\x02\x12\x01k\x1a\x01x\x28\x01";
 static const char append_y[] = "\x08\x02\x12\x01k\x1a\x01y\x28\x02";
 static const char get[] = "\x12\x01k";
 
-// Adds lost calls between the servers, which rank well, and many faults.
-static void add_noise(struct fixture *f)
+// Adds lost calls between the servers, which rank well.
+static void add_lost_calls(struct fixture *f)
 {
     for (int i = 1; i <= NOISE_CALLS; i++) {
         const char request[] = {'\x0a', '\x01', 'k', '\x10', (char)i, '\0'};
@@ -34,6 +34,11 @@ static void add_noise(struct fixture *f)
         add_event_between(f, SERVER, TRACE_LOST_REQUEST, SERVER, BACKUP, id,
                           "");
     }
+}
+
+static void add_noise(struct fixture *f)
+{
+    add_lost_calls(f);
     for (int i = 0; i < NOISE_FAULTS; i++)
         add_action(f, "cut links between s1 and s2", FACT_FAULT, SERVER, 0);
 }
@@ -178,13 +183,13 @@ END_TEST
 START_TEST(the_last_stage_is_shown)
 {
     struct fixture *f = fixture_new();
-    add_noise(f);
-    add_event_between(f, CLIENT, TRACE_SEND, CLIENT, SERVER, 1, "\x0a\x04held");
+    add_request(f, 1, "\x0a\x04held");
     add_action(f, "resume s2", FACT_RESUMED, BACKUP, 0);
-    add_call_between(f, BACKUP, SERVER, 2, "\x0a\x05\x66irst", "");
-    add_event_between(f, CLIENT, TRACE_ANSWER, CLIENT, SERVER, 1, "");
-    char *screen = screen_of(f);
-    expect_parts(screen, "\"held\"", "resume s2", "\"first\"");
+    add_event(f, SERVER, TRACE_REPLY, 1, "");
+    add_event(f, CLIENT, TRACE_ANSWER, 1, "");
+    add_call(f, 2, "\x0a\x05later", "");
+    add_lost_calls(f);
+    expect_parts(screen_of(f), "Say(text \"held\"", "resume s2");
 }
 END_TEST
 
