@@ -35,14 +35,14 @@ enum {
     HEAD_LINES = 2, // of a message's details, which then count from their end
     NEEDED_DETAILS = 14,
     NEEDED_HINTS = 2,
-    NEEDED_CALLS = 5,                // of a unit test
-    NEEDED_SHRUNK_CALLS = 12,        // of a shrunk sequence
-    AFTER_CALLS = SCREEN_CAUSE + 6,  // a rank behind a story's best calls
-    AFTER_NEEDED = SCREEN_CAUSE - 1, // the last rank for which a screen grows
-    VERDICT_BYTES = 400,             // on a terminal
-    PRINTED_BYTES = 200,             // of a line
-    FILE_BYTES = 16384,              // of the end of a file
-    LOCK_LINES = 4,                  // of what nodes say of their locks
+    NEEDED_CALLS = 5,                     // of a unit test
+    NEEDED_SHRUNK_CALLS = 12,             // of a shrunk sequence
+    AFTER_CALLS = SCREEN_CAUSE + 6,       // a rank behind a story's best calls
+    AFTER_BEST_CALLS = SCREEN_NEEDED + 2, // the screen grows for it
+    VERDICT_BYTES = 400,                  // on a terminal
+    PRINTED_BYTES = 200,                  // of a line
+    FILE_BYTES = 16384,                   // of the end of a file
+    LOCK_LINES = 4,                       // of what nodes say of their locks
 };
 
 // The story's lists have the positive numbers.
@@ -363,7 +363,7 @@ static char *awaited_thread(char *waits)
         if (strncmp(line, REPORT_TAG_CALLER, tag) != 0 ||
             !is_in_students_file(line + tag))
             continue;
-        char *longer = xasprintf("%s\n%s", text, line);
+        char *longer = xasprintf("%s, from %s", text, basename(line));
         free(text);
         text = longer;
         is_students = true;
@@ -383,7 +383,7 @@ static void add_threads(struct screen *s, const struct block *b)
                    !block_has_file(b, ".", "lead");
     char *all = read_kept(b, "log/waits");
     if (b->rows > 0 && is_lead)
-        add_text(s, AFTER_NEEDED, NULL, awaited_thread(all));
+        add_text(s, AFTER_BEST_CALLS, NULL, awaited_thread(all));
     char *rest = all;
     for (int i = 0; b->rows == 0 && i < LIST_LINES && rest != NULL; i++)
         add_text(s, SCREEN_WHOLE, NULL, xstrdup(strsep(&rest, "\n")));
