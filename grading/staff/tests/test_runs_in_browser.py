@@ -12,6 +12,7 @@ from grading.results import failure_pages
 from grading.staff.tests import lab2_runs
 from grading.staff.tests.builders import run, show
 from grading.staff.tests.lab2_runs import PAUSE, TAKEOVER, WORLD
+from grading.support.text import digest
 from handout.manual import website
 
 pytestmark = [pytest.mark.slow, pytest.mark.browser]
@@ -157,13 +158,17 @@ def test_a_user_can_select_an_event_add_a_fault_and_go_back(browser, address):
 # --- In a report -------------------------------------------------------------
 
 
-def open_diagram(browser, report):
-    """Unfolds the report's diagram, and returns its frame once that has loaded."""
+def open_diagram(browser, report, style=""):
+    """Unfolds the report's diagram, and returns its frame once that has loaded. Until
+    then, the frame has this style."""
     browser.get(report.as_uri())
     browser.execute_script(
+        "const sheet = document.head.appendChild(document.createElement('style'));"
+        f"sheet.textContent = '.drawn iframe {{ {style} }}';"
         "const place = document.querySelector('.drawn');"
         "place.open = true;"
         "return new Promise(f => place.addEventListener('load', () => f(), true))"
+        ".then(() => sheet.remove())"
     )
     return browser.find_element("tag name", "iframe")
 
@@ -180,18 +185,19 @@ def test_a_click_in_a_reports_diagram_does_not_move_the_report(browser, screen, 
 
 
 def test_a_frame_that_gets_its_size_late_opens_at_the_failure(browser, screen, report):
-    frame = open_diagram(browser, report)
-    browser.execute_script(
-        "const [frame] = arguments;"
-        "frame.style = 'display: none';"
-        "frame.srcdoc += ' ';"
-        "return new Promise(f => { frame.onload = () => f(frame.style = ''); })",
-        frame,
-    )
+    frame = open_diagram(browser, report, "display: none")
+    browser.execute_script("arguments[0].scrollIntoView()", frame)
     browser.switch_to.frame(frame)
     browser.execute_script(NEXT_FRAME)
     assert browser.execute_script("return byId('views').scrollTop") > 0
     assert browser.execute_script(IS_IN_VIEW)
+
+
+def test_a_reports_policy_allows_all_scripts_of_its_diagram(browser, report):
+    browser.switch_to.frame(open_diagram(browser, report))
+    scripts = browser.find_elements("css selector", "script:not([type])")
+    hashes = [digest(script.get_property("text").encode()) for script in scripts]
+    assert hashes and all(f"'{each}'" in report.read_text() for each in hashes)
 
 
 def test_the_history_gets_the_whole_page(browser, screen, report):
