@@ -9,11 +9,14 @@ A Book has one deadline's grades, and a uid identifies a student in it.
 import glob
 
 from grading.commands.directories import open_existing
+from grading.commands.term.opening import table_of
 from grading.gradebook.ledger import student_names
 from grading.gradebook.ledger.book import Book
-from grading.gradebook.ledger.term_ledger import Ledger
+from grading.gradebook.ledger.student_ledger import StudentLedger
 from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.reports import changes, derivation, shown_grades
+from grading.gradebook.settings.term_settings import Term
+from grading.results import results
 from grading.support import terminal
 from grading.support.errors import Fatal
 
@@ -39,6 +42,27 @@ def print_grade(book: Book, uid: str) -> None:
     terminal.say(*(f"  {line}" for line in lines))
 
 
+def explain_all(term: Term, student: str) -> int:
+    """Explains a student's grades in all deadlines of a term, and the total."""
+    labs = {
+        deadline.directory: deadline.lab_number
+        for deadline in term.deadlines
+        if results.any_in(deadline.directory)
+    }
+    ledger = StudentLedger(str(term.directory), student, labs)
+    term_table = table_of(term, ledger)
+    books = list(term_table.books.values())
+    for uid in student_names.uids_of(books, "explain", student):
+        for book in books:
+            print_grade(book, uid)
+        if uid in term_table.rows:
+            terminal.say(term_table.arithmetic(term_table.rows[uid]))
+        else:
+            name = ledger.enrollment.registry.people[uid].name
+            terminal.say(f"{name} is no longer on the roster, and has no work")
+    return 0
+
+
 def explain(requested_directory: str | None, student: str) -> int:
     """Explains a student's grades outside a term, and returns the exit status. Reads
     all default grading directories if the instructor has not requested one with
@@ -52,7 +76,7 @@ def explain(requested_directory: str | None, student: str) -> int:
     for directory in directories:
         open_existing(directory)
     books = [
-        Ledger(directory).book(directory, lab)
+        StudentLedger(directory, student, {directory: lab}).book(directory, lab)
         for directory in directories
         for lab in attempts.graded_labs(directory)
     ]

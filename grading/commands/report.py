@@ -4,16 +4,14 @@
         pages/NAME.html          for the student: student_page.py
         index.html               for the instructor: class_page.py
         gradebook.csv            for spreadsheets: gradebook_csv.py
-        results.json             all of it, for programs
+        results.json             all of it, for programs: results_json.py
 
 All but the first are generated from the first and from the instructor's files
 (term_ledger.py). changes.py announces the grades that have changed.
 """
 import dataclasses
-import json
 import os
 import typing
-from pathlib import Path
 
 from grading.support import terminal
 from grading.support.errors import Fatal
@@ -21,21 +19,20 @@ from grading.support.text import clean
 from grading.grader import recording
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
-from grading.results import failure_pages as drawn
 from grading.grader.judging import judge
-from grading.support.storage import write_changed, write_whole
-from grading.gradebook.records import attempts, grading_dir, last_reports
+from grading.support.storage import write_changed
+from grading.gradebook.records import attempts, grading_dir
 from grading.commands import regrade, to_type
-from grading.results import declaration, results
+from grading.results import results
 from grading.gradebook.reports import (
-    changes, check_findings, class_page as index, class_remarks, doubts,
-    gradebook_csv, shown_grades, student_page as pages, terminal_table)
-from grading.gradebook.scoring.points import Score
+    changes, class_page as index, class_remarks, gradebook_csv, page_files,
+    results_json, shown_grades, terminal_table)
+from grading.gradebook.reports.stamps import Stamps
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.ledger import point_files
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
-from grading.support import record, version
+from grading.support import record
 
 
 def check(ledger: Ledger, out: str, lab: Lab,
@@ -171,58 +168,10 @@ def publish(ledger: Ledger, whole: Book, reveal: str | None = None) -> Book:
     shown_grades.save(out, shown_grades.last_shown(whole))
     grading_dir.save_options(out, reveal=reveal)
     whole.reveal = reveal or whole.reveal
-    for result, score in whole.scored:
-        write_changed(f"{out}/pages/{result.name}.html",
-                      pages.render_report(whole, result, score))
-    remove_others(f"{out}/pages", {r.name for r, _ in whole.scored})
+    stamped = Stamps(out)
+    page_files.write_all(whole, stamped)
     write_changed(f"{out}/index.html", index.render_class_page(whole))
     write_changed(f"{out}/gradebook.csv", gradebook_csv.render_gradebook(whole))
-    write_whole(f"{out}/results.json", for_programs(whole))
+    results_json.write(whole, stamped)
+    stamped.save()
     return whole
-
-
-def remove_others(folder: str, names: set[str]) -> None:
-    """Deletes the pages that the last reports had, except those with these
-    names. Other files in the folder are the instructor's."""
-    written = last_reports.Summaries(os.path.dirname(folder)).by_name
-    for page in Path(folder).glob("*.html"):
-        if page.stem in written and page.stem not in names:
-            page.unlink()
-
-
-def summary_of(whole: Book, result: results.Result, score: Score) -> dict[str, object]:
-    """Returns a submission's entry in results.json."""
-    withheld = doubts.why_not_final(whole, result, score)
-    observed = check_findings.observe(results.complete(result), score)
-    return {
-        **declaration.published_values(result),
-        "points": None if withheld else score.total, "of": score.maximum,
-        "withheld": withheld or None,
-        "free_days": whole.counted_attempt(result).free_days_used,
-        "parts": {part: {"points": score.parts[part], "of": most}
-                  for part, most in score.part_maximums.items()},
-        "outcomes": {title: outcome.word for title, outcome
-                     in sorted(observed.result.outcomes.items())},
-        "findings": [{"title": finding.title, "part": finding.first.part,
-                      "caps": finding.caps,
-                      "again": finding.first.again}
-                     for finding in observed.findings],
-    }
-
-
-def for_programs(whole: Book) -> typing.Iterator[bytes]:
-    """results.json. `format` tells it from that of commit 09d3807, which had
-    the same fields but fewer."""
-    scored = whole.scored
-    yield json.dumps({
-        "format": 2, "version": version.current(), "lab": whole.lab,
-        "sandbox": next(iter(whole.sandbox_levels), ""),
-        "submissions": {result.name: summary_of(whole, result, score)
-                        for result, score in scored},
-        "runs": []}, indent=1).encode().removesuffix(b"]\n}")
-    between = "\n  "  # one student's runs are in memory at a time
-    for result, _ in sorted(scored, key=lambda one: one[0].name):
-        for run in sorted(results.complete(result).runs, key=results.key_of):
-            yield (between + json.dumps(drawn.without(run))).encode()
-            between = ",\n  "
-    yield b"\n ]\n}"

@@ -17,9 +17,8 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple, NoReturn
 
 from grading.gradebook.settings import term_settings
-from grading.grader.judging import judge
 from grading.results.results import LEVELS
-from grading.support import version
+from grading.support import processors, version
 from grading.support.errors import Fatal
 from handout import assignments
 
@@ -161,7 +160,7 @@ JOBS = Argument(
     metavar="N",
     dest="jobs",
     type=int,
-    default=judge.MOST,
+    default=processors.RUNS_MAX,
     help="run at most N tests at a time (default: %(default)s)",
 )
 DRY_RUN = Argument("--dry-run", action="store_true")

@@ -25,7 +25,7 @@ from grading.gradebook.records import attempts, grading_dir
 from grading.gradebook.records.attempts import ReceivedAttempts
 from grading.gradebook.records.events import DownloadReceived, RosterReceived
 from grading.gradebook.records.journal import Journal
-from grading.gradebook.reports import changes, shown_grades
+from grading.gradebook.reports import changes, page_files, shown_grades, stamps
 from grading.gradebook.settings import term_settings
 from grading.results import results
 from grading.support import terminal
@@ -33,7 +33,7 @@ from grading.support.errors import Fatal
 from grading.support.text import plural
 
 # results.json says which lab the reports belong to, so it is deleted last.
-REPORT_FILES = ("index.html", "gradebook.csv", "results.json")
+REPORT_FILES = ("index.html", "gradebook.csv", "results.json", stamps.FILE)
 UNRECORDED = (
     "downloads that an earlier release graded are not listed: grade such a "
     "download again, and then withdraw it"
@@ -172,7 +172,7 @@ def remove_reports(book: Book) -> None:
     reported_lab = results.summary(directory).get("lab", lab)
     if reported_lab == lab:
         announce_no_grades(book)
-        report.remove_others(f"{directory}/pages", set())  # removes all pages
+        page_files.remove_others(directory, set())  # removes all pages
         for name in REPORT_FILES:
             with contextlib.suppress(FileNotFoundError):
                 os.remove(f"{directory}/{name}")

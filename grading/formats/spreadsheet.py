@@ -53,6 +53,7 @@ def mention(remark: str) -> None:
         print(clean(remark), file=sys.stderr)
 
 
+@functools.lru_cache(maxsize=64)  # a command reads most files several times
 def text_and_remark(path: str, data: bytes, advice: str) -> tuple[str, str]:
     if data.startswith(WORKBOOKS):
         kind = "a CSV file" if advice == SAVE_AS else "text"

@@ -15,7 +15,6 @@ from grading.migration import (
     journal_events,
     overrides_file,
     result_files,
-    results_v1,
     shown_file,
     state_files,
     worksheets,
@@ -93,6 +92,9 @@ def run_steps(rewriters: list[Rewriter]) -> None:
     course_toml.migrate(rewriters[0])
     state_files.migrate(rewriters)
     older = [rewriter for rewriter in rewriters if is_older(rewriter.directory)]
+    # It loads the grader, which most commands do not need.
+    from grading.migration import results_v1
+
     for rewriter in older:
         results_v1.migrate(rewriter)
         result_files.migrate(rewriter)

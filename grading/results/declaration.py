@@ -41,11 +41,25 @@ def as_it_is(value: Any) -> Any:
     return value
 
 
+def record_reader(declared: type) -> Reader:
+    """Returns read() for a dataclass, with a shortcut: a class has 100,000 outcomes."""
+    if conversions_of(declared):
+        return functools.partial(read, declared)
+
+    def read_plain(row: dict[str, Any]) -> Any:
+        try:
+            return declared(**row)
+        except TypeError:  # it may have a field of a later release
+            return read(declared, row)
+
+    return read_plain
+
+
 def reader_of(hint: Any) -> Reader:
     """Understands dataclasses and named tuples, also as the values of a list or a
     dictionary. JSON already has all other types."""
     if dataclasses.is_dataclass(hint):
-        return functools.partial(read, hint)
+        return record_reader(typing.cast(type, hint))
     if hasattr(hint, "_make"):  # a named tuple
         return typing.cast(Reader, hint._make)
     container = typing.get_origin(hint)
@@ -65,9 +79,24 @@ def readers_of(declared: type) -> dict[str, Reader]:
     return {name: reader_of(hint) for name, hint in hints.items()}
 
 
+@functools.cache
+def conversions_of(declared: type) -> list[tuple[str, Reader]]:
+    """Returns the readers of the fields whose types JSON does not have."""
+    readers = readers_of(declared).items()
+    return [(name, reader) for name, reader in readers if reader is not as_it_is]
+
+
+def read_fields(declared: type, row: dict[str, Any]) -> dict[str, Any]:
+    """Converts the JSON of some fields of a dataclass. A field that a later release has
+    added is ignored."""
+    readers = readers_of(declared)
+    fields = {name: value for name, value in row.items() if name in readers}
+    for name, reader in conversions_of(declared):
+        if name in fields:
+            fields[name] = reader(fields[name])
+    return fields
+
+
 def read(declared: type[T], row: dict[str, Any]) -> T:
-    """Builds a dataclass from its JSON. A field that is missing from it
-    gets its default, and one that a later release has added is ignored."""
-    readers = readers_of(typing.cast(type, declared))
-    known = (name for name in row if name in readers)
-    return declared(**{name: readers[name](row[name]) for name in known})
+    """Builds a dataclass from its JSON. A field that is missing gets its default."""
+    return declared(**read_fields(declared, row))

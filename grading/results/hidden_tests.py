@@ -1,5 +1,6 @@
 """Removes from a result what students may not learn about hidden tests."""
 import dataclasses
+import functools
 
 from grading.results import failure_pages
 from grading.results.results import CheckFailure, Result, Run, Test
@@ -13,14 +14,14 @@ class Renamed(Test):
 
     key: str = ""
 
-    @property
+    @functools.cached_property
     def title(self) -> str:
         return self.key
 
 
 def renamed(test: Test, number: int, reveal: str) -> Renamed:
     """number: the test's position among the hidden ones, from 1."""
-    shown = Renamed(**vars(test), key=test.title)
+    shown = Renamed(**dataclasses.asdict(test), key=test.title)
     if reveal == "points":
         shown.suite, shown.name = "hidden", f"hidden test {number}"
         shown.claim = shown.section = ""

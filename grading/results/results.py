@@ -3,7 +3,9 @@ first under a name, and NAME@ID.json for further ones.
 
 All reports are generated from these files. Grading the same attempt again
 replaces its file. To remove an attempt from the reports, delete the file.
+sections.py has the layout of a file.
 """
+import contextlib
 import dataclasses
 import functools
 import glob
@@ -12,14 +14,15 @@ import json
 import os
 import sys
 import typing
+from collections.abc import Iterator
 
 from grading.formats import submission_names
-from grading.results import declaration
+from grading.results import declaration, sections
 from grading.results.declaration import Published
 from grading.support import findings
 from grading.support.errors import Fatal
 from grading.support.findings import Step
-from grading.support.storage import write_whole
+from grading.support.storage import state_of, write_whole
 
 Run = dict[str, typing.Any]  # as judge.py records it
 
@@ -48,7 +51,7 @@ class Test:
     section: str = ""
     hidden: bool = False
 
-    @property
+    @functools.cached_property
     def title(self) -> str:
         return sys.intern(f"{self.suite}: {self.name}")
 
@@ -318,6 +321,8 @@ class Result(Intake):
             for wrong in self.wrong_answers
             if wrong.part == part and not set_points.get(wrong.test)
         ]
+        if len(caps) < 2:
+            return caps
         tests = sorted(self.tests, key=lambda t: (t.hidden, self.place_in_work(t)))
         places = {test.title: place for place, test in enumerate(tests)}
         return sorted(caps, key=lambda wrong: places.get(wrong.test, len(places)))
@@ -383,7 +388,7 @@ def from_json(row: dict[str, typing.Any]) -> Result:
 
 
 def to_json(result: Result) -> bytes:
-    return json.dumps(dataclasses.asdict(result), indent=1).encode()
+    return sections.encode(dataclasses.asdict(result))
 
 
 def file_of(out: str, result: Result) -> str:
@@ -419,17 +424,23 @@ def save(out: str, result: Result) -> None:
     write_whole(file_of(out, result), to_json(result))
 
 
-def load_one(path: str) -> Result:
+@contextlib.contextmanager
+def reading(path: str) -> Iterator[None]:
+    """Raises Fatal if the block finds that a result's file is damaged."""
     try:
-        with open(path, encoding="utf-8") as file:
-            row = json.load(file)
-        if "finding_cap" not in row:  # then its points would be misread
-            raise KeyError("finding_cap")
-        return from_json(row)
+        yield
     except (ValueError, TypeError, KeyError, AttributeError) as error:
         raise Fatal(
             f"{path} is damaged ({error!r}): delete it and grade this student again"
         ) from None
+
+
+def load_one(path: str) -> Result:
+    with reading(path), open(path, encoding="utf-8") as file:
+        row = json.load(file)
+        if "finding_cap" not in row:  # then its points would be misread
+            raise KeyError("finding_cap")
+        return from_json(row)
 
 
 def labs(out: str) -> list[str]:
@@ -450,53 +461,87 @@ def any_in(out: str) -> bool:
     return any(glob.iglob(f"{glob.escape(out)}/students/*/*.json"))
 
 
-def key_in(result: Result) -> str:
-    """Returns the name of the file that an attempt was loaded from."""
-    return os.path.basename(result.abridged).removesuffix(".json")
+def paths_in(out: str, lab: str) -> list[str]:
+    directory = os.path.join(out, "students", f"lab{lab}")
+    return [
+        f"{directory}/{name}"
+        for name in sorted(glob.glob("*.json", root_dir=directory))
+    ]
 
 
-def each_of(out: str, lab: str) -> typing.Iterator[Result]:
-    pattern = os.path.join(glob.escape(out), "students", f"lab{lab}", "*.json")
-    for path in sorted(glob.glob(pattern)):
-        result = load_one(path)
-        result.abridged = path
-        yield result
+def key_of_file(path: str) -> str:
+    return os.path.basename(path).removesuffix(".json")
 
 
 def load(out: str, lab: str) -> dict[str, Result]:
     """Loads all attempts at a lab, keyed by their file names."""
-    return {
-        key_in(result): dataclasses.replace(result, abridged="")
-        for result in each_of(out, lab)
-    }
+    return {key_of_file(path): load_one(path) for path in paths_in(out, lab)}
 
 
-def brief_run(run: Run) -> Run:
-    """Returns the first line of each field that the class's reports show."""
-    fields = "test part attempt verdict finding message again rank".split()
-    return {field: run.get(field, "").partition("\n")[0] for field in fields}
+def head_of(path: str, with_outcomes: bool) -> sections.Head:
+    head = sections.read_head(path, with_outcomes)
+    if head is None or "finding_cap" not in head.upload:
+        return sections.head_of(dataclasses.asdict(load_one(path)))
+    return head
 
 
-def load_brief(out: str, lab: str) -> dict[str, Result]:
-    """Like load(), but without code and output, so that any class fits in
-    memory. Equal tests and runs share one object."""
+def outcomes_in(head: sections.Head) -> dict[str, typing.Any]:
+    """Returns the fields that say what the tests and checks have found."""
+    row = sections.parse(head.outcomes)
+    runs = [brief_run(*values) for values in row.pop("brief_runs")]
+    fields = declaration.read_fields(Result, row)
+    outcomes = {sys.intern(title): one for title, one in fields["outcomes"].items()}
+    return fields | {"outcomes": outcomes, "runs": runs}
+
+
+@functools.lru_cache(maxsize=10_000)
+def brief_run(*values: str) -> Run:
+    """Equal runs share one object."""
+    return dict(zip(sections.OF_BRIEF_RUN, values, strict=True))
+
+
+def load_brief(out: str, lab: str, with_outcomes: bool = True) -> dict[str, Result]:
+    """Like load(), but without code and output, so that any class fits in memory.
+    Attempts with the same tests share them.
+
+    with_outcomes: if False, no test has an outcome until add_outcomes(), so that all
+    points are unknown.
+    """
     attempts = {}
-    tests: dict[tuple[object, ...], Test] = {}
-    runs: dict[tuple[str, ...], Run] = {}
-    for result in each_of(out, lab):
-        result.code, result.build_log, result.notes_text = {}, "", ""
-        result.tests = [
-            tests.setdefault(tuple(vars(test).values()), test) for test in result.tests
-        ]
-        result.outcomes = {
-            sys.intern(title): outcome for title, outcome in result.outcomes.items()
-        }
-        result.runs = [
-            runs.setdefault(tuple(run.values()), run)
-            for run in map(brief_run, result.runs)
-        ]
-        attempts[key_in(result)] = result
+    labs_by_line: dict[bytes, dict[str, typing.Any]] = {}
+    for path in paths_in(out, lab):
+        with reading(path):
+            head = head_of(path, with_outcomes)
+            if head.lab not in labs_by_line:
+                row = sections.parse(head.lab)
+                labs_by_line[head.lab] = declaration.read_fields(Result, row)
+            fields = declaration.read_fields(Result, head.upload)
+            fields |= labs_by_line[head.lab] | {"abridged": path}
+            if with_outcomes:
+                fields |= outcomes_in(head)
+            attempts[key_of_file(path)] = Result(**fields)
     return attempts
+
+
+def add_outcomes(result: Result) -> None:
+    """Loads the outcomes that load_brief() was told to leave out."""
+    with reading(result.abridged):
+        vars(result).update(outcomes_in(head_of(result.abridged, with_outcomes=True)))
+
+
+def fingerprint(result: Result) -> object:
+    """Returns a small value that changes whenever complete(result) does. The gradebook
+    changes only the fields about the upload, so the file stands for the others."""
+    if not result.abridged:
+        return result
+    fields = vars(result).items()
+    upload = [value for name, value in fields if name not in sections.BELOW]
+    return upload, state_of(result.abridged)
+
+
+def source_of_runs(result: Result) -> object:
+    """Returns a small value that changes whenever the runs of complete(result) do."""
+    return state_of(result.abridged) if result.abridged else result.runs
 
 
 def complete(result: Result) -> Result:

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path("/")
+RUNS_MAX = 40  # of the grader at the same time, however idle the machine is
 
 
 def groups() -> Iterator[Path]:

@@ -72,6 +72,16 @@ def write_changed(path: str, data: bytes) -> None:
     write_whole(path, data)
 
 
+def state_of(path: str) -> str:
+    """Returns a text that changes whenever a file is written or replaced; "" if the
+    file is missing. Unlike the time of modification, st_ctime cannot be set back."""
+    try:
+        status = os.stat(path)
+    except FileNotFoundError:
+        return ""
+    return f"{status.st_ino} {status.st_size} {status.st_ctime_ns}"
+
+
 def read_json(path: str) -> dict[str, Any] | None:
     try:
         with open(path, encoding="utf-8") as file:

@@ -3,6 +3,7 @@
     actions.py             `grade term ...`; start here
     deadline_commands.py   `grade LAB`, `grade report` and others, inside a term
     whole_term.py          `grade term table` and `grade term export`
+    opening.py             finds and checks the term, for every command
     editions.py            the record of what was handed out, with drafts.py,
                            edition_labs.py and course_sources.py
     scheme.py, weights.py  the points of tests, and the weights of deadlines

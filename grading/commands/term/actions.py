@@ -18,7 +18,7 @@ import os
 from argparse import Namespace
 from collections.abc import Callable, Iterator
 
-from grading.commands import directories, next_step, to_type
+from grading.commands import next_step, to_type
 from grading.commands.term import (
     correction,
     course_sources,
@@ -38,8 +38,8 @@ from grading.commands.term import (
     whole_term,
 )
 from grading.commands.term.editions import Edition
-from grading.commands.term.layout import check_decisions, check_files
 from grading.commands.term.new_term import run_new
+from grading.commands.term.opening import term_of
 from grading.commands.term.upgrade import (
     describe_upgrade,
     hidden_changes,
@@ -48,35 +48,11 @@ from grading.commands.term.upgrade import (
 from grading.formats import datetimes
 from grading.gradebook.records import grading_dir
 from grading.gradebook.scoring.points import format_number
-from grading.gradebook.settings import term_settings
-from grading.gradebook.settings.term_settings import FILE, Term
+from grading.gradebook.settings.term_settings import Term
 from grading.gradebook.settings.toml_table import nearest_hint
-from grading.grader.sandbox import solutions
 from grading.support import record, terminal
 from grading.support.errors import Fatal
 from grading.support.storage import write_whole
-
-
-def term_of(args: Namespace) -> Term | None:
-    """Returns the term that contains --term, --out or the working directory. Without a
-    term, returns None, or raises Fatal if the command needs one."""
-    directory = getattr(args, "out", "")  # not every command has this option
-    term = term_settings.find_term(args.term or directory or ".")
-    if term is None and (args.term or args.action == "term"):
-        raise Fatal(
-            f"there is no {FILE} in {args.term or 'this directory'}: "
-            "name the term with --term, or create one with "
-            "grading/grade term new DIR"
-        )
-    if term:
-        is_dry_run = getattr(args, "dry_run", False)
-        directories.open_top(str(term.directory), is_dry_run)
-        term = term_settings.read(term.directory)  # a migration may have changed it
-        solutions.private.append(str(term.directory))  # hides it from students' code
-        check_files(term)
-        if "export" not in (args.action, getattr(args, "term_command", "")):
-            check_decisions(term)  # an export does so once it can set its file aside
-    return term
 
 
 @contextlib.contextmanager
@@ -241,7 +217,7 @@ def run_handout(term: Term, args: Namespace, name: str) -> int:
     """Runs `grade term handout`."""
     edition = checked_draft(term, name, args.upgrade)
     deadlines = term.deadlines_of(term.lab(name))
-    if any(correction.outdated_results(deadline, edition) for deadline in deadlines):
+    if any(correction.has_outdated_results(one, edition) for one in deadlines):
         command = to_type.command(f"term correct {name}", term)
         if args.upgrade:
             command += " --upgrade"

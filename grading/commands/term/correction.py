@@ -71,19 +71,25 @@ def needs_another_try(result: Result) -> bool:
     return bool(evidence.gaps(result)) and not evidence.why_foreign(result)
 
 
-def outdated_results(
-    deadline: Deadline, edition: Edition, include_retries: bool = False
-) -> list[Result]:
-    """Returns the results that were graded with other tests, points or parts than the
-    edition's. With `include_retries`, also returns those that need another try."""
-    parts = set(publish.parts_of(deadline, edition))
-    release = edition.release
+def is_outdated(result: Result, release: str, parts: list[str]) -> bool:
+    """Returns whether a result was graded with other tests, points or parts."""
+    return result.release != release or set(result.parts) != set(parts)
+
+
+def has_outdated_results(deadline: Deadline, edition: Edition) -> bool:
+    """Returns whether any result does not fit the edition."""
+    release, parts = edition.release, publish.parts_of(deadline, edition)
+    stored = attempts.load(deadline.directory, deadline.lab_number, with_outcomes=False)
+    return any(is_outdated(result, release, parts) for result in stored.graded)
+
+
+def results_to_regrade(deadline: Deadline, edition: Edition) -> list[Result]:
+    """Returns the results that do not fit the edition, or need another try."""
+    release, parts = edition.release, publish.parts_of(deadline, edition)
     return [
         result
         for result in attempts.load(deadline.directory, deadline.lab_number).graded
-        if result.release != release
-        or set(result.parts) != parts
-        or (include_retries and needs_another_try(result))
+        if is_outdated(result, release, parts) or needs_another_try(result)
     ]
 
 
@@ -285,7 +291,7 @@ def regrade_deadline(
     command line selects.
     old_maximums: what check_overrides() has returned.
     """
-    old_results = outdated_results(deadline, edition, include_retries=True)
+    old_results = results_to_regrade(deadline, edition)
     if not old_results:
         return 0
     print(f"\nlab {deadline.name}:")

@@ -2,7 +2,6 @@
 
     grade term table     prints each student's points and total
     grade term export    writes the import files for the course system (LMS)
-    grade explain NAME   shows how one student's grades and total were computed
 
 A TermTable has the totals, and a Book for each graded deadline with its grades. The
 roster is the table of the class from the LMS. In Moodle, each assignment has its own
@@ -11,13 +10,13 @@ roster, called a worksheet.
 import os
 from argparse import Namespace
 
-from grading.commands import explain, export, next_step, remedies, report, to_type
+from grading.commands import export, next_step, remedies, report, to_type
 from grading.commands.term import deadline_commands
+from grading.commands.term.opening import table_of
 from grading.gradebook.exports import feedback, lms_import, report_paths, term_reports
 from grading.gradebook.exports.export_history import ExportHistory
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.exports.term_table import TermTable
-from grading.gradebook.ledger import student_names
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.lists.roster_file import RosterFile
@@ -28,29 +27,13 @@ from grading.support import terminal
 from grading.support.errors import Fatal
 
 
-def explain_all(term: Term, student: str) -> int:
-    """Runs `grade explain` for all deadlines and the total."""
-    ledger = Ledger(str(term.directory))
-    term_table = deadline_commands.table_of(term, ledger)
-    books = list(term_table.books.values())
-    for uid in student_names.uids_of(books, "explain", student):
-        for book in books:
-            explain.print_grade(book, uid)
-        if uid in term_table.rows:
-            terminal.say(term_table.arithmetic(term_table.rows[uid]))
-        else:
-            name = ledger.enrollment.registry.people[uid].name
-            terminal.say(f"{name} is no longer on the roster, and has no work")
-    return 0
-
-
 def validated_table(term: Term, roster: str | None) -> TermTable:
     """Validates all deadlines and returns the term's table, without writing anything.
     `roster` is the value of --roster."""
     for deadline in deadline_commands.graded_deadlines(term.deadlines):
         deadline_commands.check_corrected(deadline)
     ledger = Ledger(str(term.directory), CommandInputs(roster))
-    term_table = deadline_commands.table_of(term, ledger)
+    term_table = table_of(term, ledger)
     for book in term_table.books.values():
         book.require_valid()  # raises Fatal for a wrong entry in the instructor's files
     return term_table

@@ -9,6 +9,7 @@
         feedback.py         a student's feedback as plain text
         report_zip.py       the zip from which the LMS hands out reports
         report_paths.py     where each report goes in that zip
+        zip_files.py        keeps the unchanged members of that zip
     for other programs
         github.py, gradescope.py, junit.py
     for a whole term

@@ -17,7 +17,11 @@ from pathlib import Path
 from grading.formats.file_tree import first
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.reports import check_findings, compiler_errors, outcomes
-from grading.gradebook.reports.student_view import for_student
+from grading.gradebook.reports.student_view import (
+    for_student,
+    visible_result,
+    visible_score,
+)
 from grading.gradebook.scoring.points import Score
 from grading.results.results import Result
 from grading.support import generated, terminal
@@ -60,7 +64,8 @@ def failed_test_names(result: Result) -> list[str]:
 def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
     """Returns a student's feedback as lines: the total, the points by part, the failed
     tests, the overrides, and the notes, which begin with the checks' findings."""
-    result, score = for_student(book, result, score)
+    score = visible_score(book, result, score)
+    result = visible_result(check_findings.with_races(result), book.reveal)
     lines = [f"{outcomes.points_of_maximum(score.total, score.maximum)} points"]
     if result.built:
         lines += [

@@ -21,11 +21,8 @@ import typing
 import zipfile
 
 from grading.formats.file_tree import JOIN, SOURCE
-from grading.gradebook.exports.feedback import feedback_lines
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists import team_names
-from grading.gradebook.reports import student_page
-from grading.gradebook.scoring.points import Score
 from grading.results.results import Result
 
 
@@ -66,20 +63,28 @@ MOODLE_DIRECTORY = re.compile(r"(?:^|/)([^/_]*_(\d+))_assignsubmission_")
 MOODLE_NAME_CLEANUP = str.maketrans("_", " ", "&<>\"`|':/\\")
 
 
-def convert_report(file_name: str, html_page: bytes, text: str) -> bytes | None:
-    """Returns a report in the format that a file name implies, or None if that format
-    cannot hold it.
+def suffix_of(file_name: str) -> str:
+    return file_name.rsplit(".", 1)[-1].lower()
+
+
+def can_hold_report(file_name: str) -> bool:
+    """Returns whether convert_report() knows the format that a file name implies."""
+    if SOURCE.fullmatch(file_name):
+        return True
+    return suffix_of(file_name) in ("html", *COMPRESSION_BY_SUFFIX)
+
+
+def convert_report(file_name: str, html_page: bytes, text: str) -> bytes:
+    """Returns a report in the format that a file name implies.
 
     Canvas returns a report under the name of the student's own file, such as
     lab2.tar.gz. An HTML file or an archive gets `html_page`; a source file gets `text`.
     """
-    suffix = file_name.rsplit(".", 1)[-1].lower()
+    suffix = suffix_of(file_name)
     if suffix == "html":
         return html_page
     if SOURCE.fullmatch(file_name):
         return text.encode()
-    if suffix not in COMPRESSION_BY_SUFFIX:
-        return None
     packed = io.BytesIO()
     if suffix == "zip":
         with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
@@ -173,24 +178,15 @@ def lacks_moodle_upload(book: Book, result: Result) -> bool:
     return is_moodle_group_work(book) and not has_upload
 
 
-def report_files(
-    lms_name: str, book: Book, result: Result, score: Score
-) -> dict[str, bytes]:
-    """Returns the files of one report, by their paths in the zip. Returns {} if no path
-    reaches its authors, or if no uploaded file has a format that can hold it."""
+def paths_of_report(lms_name: str, book: Book, result: Result) -> list[str]:
+    """Returns the paths of one report in the zip. Returns [] if no path reaches its
+    authors, or if no uploaded file has a format that can hold it."""
     report_name = f"lab{book.name}-report.html"
-    page = student_page.render_report(book, result, score)
     if lms_name == "moodle":
         directories = moodle_directories(book, result)
-        return {
-            f"{name}_assignsubmission_file/{report_name}": page for name in directories
-        }
-    text = "\n".join(feedback_lines(book, result, score)) + "\n"
-    for path in candidate_paths(lms_name, book, result, report_name):
-        data = convert_report(path, page, text)
-        if data:
-            return {path: data}
-    return {}
+        return [f"{name}_assignsubmission_file/{report_name}" for name in directories]
+    paths = candidate_paths(lms_name, book, result, report_name)
+    return list(filter(can_hold_report, paths))[:1]
 
 
 def would_reach_teammates(lms_name: str, book: Book, result: Result) -> bool:

@@ -17,30 +17,30 @@ test outcomes, and a Score. A *doubt* is a reason to withhold a grade. Its *evid
 a sign in a roster or download, such as an upload that is not graded.
 """
 import collections
-import io
+import functools
 import os
-import zipfile
-from pathlib import Path
 
 from grading.gradebook.exports import team_report
 from grading.gradebook.exports.feedback import feedback_lines, print_remark
 from grading.gradebook.exports.report_paths import (
+    convert_report,
     is_moodle_group_work,
     lacks_moodle_upload,
     may_be_misread,
-    report_files,
+    paths_of_report,
     shared_uploads,
     would_reach_teammates,
 )
+from grading.gradebook.exports.zip_files import Member, ZipWriter
 from grading.gradebook.ledger.book import Book, ScoredResult
 from grading.gradebook.records import events
 from grading.gradebook.records.events import ReportsExported
 from grading.gradebook.records.journal import Journal
-from grading.gradebook.reports import doubts
+from grading.gradebook.reports import doubts, page_files, stamps, student_page
+from grading.gradebook.reports.stamps import Stamps
 from grading.gradebook.scoring.points import Score
 from grading.results.results import Result
 from grading.support import terminal
-from grading.support.storage import write_whole
 from grading.support.text import plural
 
 # Why a report has no path in the zip, for the systems with a reason of their own.
@@ -113,9 +113,10 @@ class ReportZip:
         self.lms_name = lms_name
         self.book = book
         self.delivery = delivery
-        self.files: dict[str, bytes] = {}  # by their paths in the zip
+        self.stamped = Stamps(book.directory)
+        self.files: dict[str, Member] = {}  # by their paths in the zip
         self.left_out: dict[str, list[str]] = collections.defaultdict(list)  # by reason
-        self.new_files: dict[str, bytes] = {}  # those that were not delivered yet
+        self.new_files: dict[str, Member] = {}  # those that were not delivered yet
         self.new_checksums: dict[str, str] = {}  # by the names of their pages
         self.shared_uploads = shared_uploads(lms_name, book)
         self.in_comments: list[str] = []  # the students who get no file from Moodle
@@ -173,16 +174,15 @@ class ReportZip:
         pages: the results whose files in pages/ the report stands for.
         """
         lms_name = self.lms_name
-        files = report_files(lms_name, book, result, score)
+        paths = paths_of_report(lms_name, book, result)
         if result.upload in self.shared_uploads:
             self._leave_out(SEEN_BY_TEAMMATES, pages)
         elif lms_name != "moodle" and result.label in book.people.regrouped:
             self._leave_out("their teams have changed", pages)
-        elif lms_name == "moodle" and may_be_misread(book, result, files):
+        elif lms_name == "moodle" and may_be_misread(book, result, paths):
             self._leave_out(MISREAD, pages)
-        elif files:
-            self.files |= files
-            self._add_if_new(book, result, score, files)
+        elif paths:
+            self._add_files(book, result, score, paths)
         elif lms_name == "moodle" and lacks_moodle_upload(book, result):
             team = book.grades_by_submission[result.name]
             self.in_comments += [grade.person.name for grade in team]
@@ -192,32 +192,33 @@ class ReportZip:
             )
             self._leave_out(reason, pages)
 
-    def _add_if_new(
-        self, book: Book, result: Result, score: Score, files: dict[str, bytes]
+    def _convert(self, path: str, page: student_page.Page, lines: list[str]) -> bytes:
+        """Returns a report as the file at this path of the zip."""
+        html = page_files.content_of(page, self.stamped)
+        return convert_report(path, html, "\n".join(lines) + "\n")
+
+    def _add_files(
+        self, book: Book, result: Result, score: Score, paths: list[str]
     ) -> None:
-        """Adds a report to new_files if it differs from the delivered one, or if its
-        points have not reached the LMS."""
+        """Adds a report to `files`. Adds it to new_files too if it differs from the
+        delivered one, or if its points have not reached the LMS."""
+        page = student_page.page_of(book, result, score)
+        lines = feedback_lines(book, result, score)
+        inputs = stamps.checksum_of(page_files.checksum_of(page), lines)
+        files = {
+            path: Member(inputs, functools.partial(self._convert, path, page, lines))
+            for path in paths
+        }
+        self.files |= files
         uids = sorted(
             grade.person.uid for grade in book.grades_by_submission[result.name]
         )
-        content = [result.label, uids, book.reveal, feedback_lines(book, result, score)]
+        content = [result.label, uids, book.reveal, lines]
         checksum = events.checksum(ascii(content).encode())
         is_delivered = self.delivery.delivered.get(result.name) == checksum
         if not is_delivered or book.exported_uids.intersection(uids):
             self.new_files |= files
             self.new_checksums[result.name] = checksum
-
-
-def write_zip(path: str, files: dict[str, bytes]) -> None:
-    """Writes a zip of these files, or removes the zip if there are none."""
-    if not files:
-        Path(path).unlink(missing_ok=True)  # it has old points
-        return
-    packed = io.BytesIO()
-    with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
-        for name, data in files.items():
-            archive.writestr(name, data)
-    write_whole(path, packed.getvalue())
 
 
 def print_zip_warnings(reports: ReportZip, all_reports_path: str) -> None:
@@ -249,26 +250,29 @@ def print_zip_warnings(reports: ReportZip, all_reports_path: str) -> None:
 def write_report_zip(lms_name: str, directory: str, book: Book) -> list[str]:
     """Writes the zip of the reports that students do not have yet. Returns a list with
     its path, or [] if there are no such reports."""
-    path = f"{directory}/export/{lms_name}-reports.zip"
-    all_reports_path = f"{directory}/export/{lms_name}-all-reports.zip"
+    name = f"export/{lms_name}-reports.zip"
+    name_of_all = f"export/{lms_name}-all-reports.zip"
+    path = f"{directory}/{name}"
     journal = book.received_attempts.journal
     is_zip_deleted = not os.path.exists(path)
     delivery = DeliveryState(lms_name, journal, is_zip_deleted)
     reports = ReportZip(lms_name, book, delivery)
-    print_zip_warnings(reports, all_reports_path)
+    print_zip_warnings(reports, f"{directory}/{name_of_all}")
     has_delivered = len(reports.new_files) < len(reports.files)
-    write_zip(all_reports_path, reports.files if has_delivered else {})
-    if delivery.follows_upload:  # a new zip would hide that the last one was deleted
-        journal.add(ReportsExported(lms_name, {}, True))
-        journal.save()
-    # A missing zip counts as delivered. So that a crash cannot fake a delivery, the zip
-    # is written before its event in the journal, and removed after that event.
-    if reports.new_files:
-        write_zip(path, reports.new_files)
-    if reports.new_checksums != delivery.undelivered:
-        journal.add(ReportsExported(lms_name, reports.new_checksums, False))
-        journal.save()
-    if reports.new_files:
-        return [path]
-    write_zip(path, {})  # removes the zip
-    return []
+    stamped = Stamps(directory)
+    with ZipWriter(stamped, [name, name_of_all]) as zips:
+        zips.write(name_of_all, reports.files if has_delivered else {})
+        if delivery.follows_upload:  # a new zip would hide that the last was deleted
+            journal.add(ReportsExported(lms_name, {}, True))
+            journal.save()
+        # A missing zip counts as delivered. So that a crash cannot fake a delivery, the
+        # zip is written before its event in the journal, and removed after that event.
+        if reports.new_files:
+            zips.write(name, reports.new_files)
+        if reports.new_checksums != delivery.undelivered:
+            journal.add(ReportsExported(lms_name, reports.new_checksums, False))
+            journal.save()
+        if not reports.new_files:
+            zips.write(name, {})  # removes the zip
+    stamped.save()
+    return [path] if reports.new_files else []

@@ -12,4 +12,6 @@ these steps:
                                point_files
     look for warning signs     roster_evidence, disputes
     compute the grades         deadline_reader, free_days
+
+student_ledger.py takes the last step for only one student.
 """

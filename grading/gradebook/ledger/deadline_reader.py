@@ -16,6 +16,7 @@ the upload's time as text, or "" if the download does not give it.
 """
 import collections
 import copy
+import dataclasses
 import datetime
 import unicodedata
 from collections.abc import Iterable
@@ -40,8 +41,11 @@ from grading.results.results import Result
 class DeadlineReader:
     """Fills a Book with one deadline's grades."""
 
-    def __init__(self, book: Book) -> None:
-        """Finds the authors and upload times of the deadline's results."""
+    def __init__(
+        self, book: Book, overrides: OverridesFile, late_entries: list[LateEntry]
+    ) -> None:
+        """Finds the authors and upload times of the deadline's results, and reads the
+        instructor's files. Needs no test's outcome."""
         self.book = book
         self.people = book.people
         received = book.received_attempts
@@ -67,6 +71,13 @@ class DeadlineReader:
             book, self.graded + self.waiting, self.authors_by_label, self.parser
         )
         self.evidence = RosterEvidence(book, self.parser)
+
+        self.attempts = without_lifted_obstacles(self._attempts_of(self.graded))
+        reader = DecisionReader(book, self.attempts, self._attempts_of(self.waiting))
+        book.manual_maximums = reader.read_all(overrides, late_entries)
+        book.record_unmatched(self.attempts)
+        self.decisions = reader.decisions
+        self.inputs = self._scoring_inputs(reader)
 
     def _all_time_texts(self) -> set[str]:
         """Returns the text of each upload time in the deadline's results and
@@ -133,38 +144,27 @@ class DeadlineReader:
 
     # --- grades ---
 
-    def compute_grades(
-        self,
-        overrides: OverridesFile,
-        late_entries: list[LateEntry],
-        used: UsedFreeDays,
-    ) -> None:
-        """Reads the instructor's files, computes all grades, and stores them in the
-        book.
+    def compute_grades(self, used: UsedFreeDays) -> None:
+        """Computes the grades for `inputs`, and stores them in the book.
 
         used: the free late days that earlier deadlines have used.
         """
         book = self.book
-        attempts = without_lifted_obstacles(self._attempts_of(self.graded))
-        reader = DecisionReader(book, attempts, self._attempts_of(self.waiting))
-        book.manual_maximums = reader.read_all(overrides, late_entries)
-        book.record_unmatched(attempts)
-
-        book.inputs = self._scoring_inputs(reader, used)
+        book.inputs = dataclasses.replace(
+            self.inputs, free_days_used=used.days, free_days_doubts=used.doubts
+        )
         grades, errors = evaluation.grade(book.inputs)
 
         book.errors += errors
-        book.update_history(grades, reader.decisions)
-        book.set_grades(grades, attempts)
+        book.update_history(grades, self.decisions)
+        book.set_grades(grades, self.attempts)
         book.scored.sort(key=student_sort_key)
         may_count = {
             upload.id for grade in grades.values() for upload in grade.ungraded_uploads
         }
         book.waiting = [result for result in self.waiting if result.label in may_count]
 
-    def _scoring_inputs(
-        self, reader: DecisionReader, used: UsedFreeDays
-    ) -> DeadlineInputs:
+    def _scoring_inputs(self, reader: DecisionReader) -> DeadlineInputs:
         """Collects the inputs for scoring/, after `reader` has read the decisions."""
         book = self.book
         rows = self.people.rows
@@ -183,8 +183,8 @@ class DeadlineReader:
             own_free_days={
                 uid: entry.value for uid, entry in book.own_free_days.items()
             },
-            free_days_used=used.days,
-            free_days_doubts=used.doubts,
+            free_days_used={},  # compute_grades() gets these two
+            free_days_doubts={},
             authorship_doubts=authorship_doubts,
             disputes=disputes.find(book, reader.all_attempts, reader.decisions),
             locked_uids={uid for uid, row in rows.items() if row.status.is_locked},

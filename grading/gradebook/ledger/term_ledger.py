@@ -422,6 +422,14 @@ class Ledger:
         Raises Fatal if one of the instructor's files cannot be read. An entry that
         matches no student or test only adds a message to Book.errors.
         """
+        reader = self.read_deadline(directory, lab, all_results)
+        reader.compute_grades(self._used_free_days(reader.book))
+        return reader.book
+
+    def read_deadline(
+        self, directory: str, lab: str, all_results: list[Result]
+    ) -> DeadlineReader:
+        """Gathers what a deadline's grades depend on, except the earlier deadlines."""
         deadline = self._deadline_at(directory)
         journal_dir = self._journal_dir_of(directory)
         rules, late_entries = late_file.read(f"{directory}/late.csv", deadline)
@@ -433,10 +441,7 @@ class Ledger:
             received.journal, people.rosters, rules
         )
         book.own_free_days, book.errors = self.own_free_days()
-        reader = DeadlineReader(book)
-        used = self._used_free_days(book)
-        reader.compute_grades(self.read_overrides(directory), late_entries, used)
-        return book
+        return DeadlineReader(book, self.read_overrides(directory), late_entries)
 
     def read_overrides(self, directory: str) -> point_files.OverridesFile:
         return point_files.read_overrides(directory)

@@ -253,10 +253,10 @@ class ReceivedAttempts:
         return max(earlier_times, default=0)
 
 
-def load(directory: str, lab: str) -> ReceivedAttempts:
-    """Loads the attempts at a lab from a grading directory."""
+def load(directory: str, lab: str, with_outcomes: bool = True) -> ReceivedAttempts:
+    """Loads the attempts at a lab from a grading directory; see load_brief()."""
     journal = Journal(directory)
-    stored_results = results.load_brief(directory, lab).values()
+    stored_results = results.load_brief(directory, lab, with_outcomes).values()
     return ReceivedAttempts(journal, lab, stored_results)
 
 
@@ -265,7 +265,7 @@ def graded_labs(directory: str) -> list[str]:
     stored = results.labs(directory)
     if not stored or not Journal(directory).withdrawn_downloads():
         return stored
-    return [lab for lab in stored if load(directory, lab).graded]
+    return [lab for lab in stored if load(directory, lab, with_outcomes=False).graded]
 
 
 def has_results(directory: str) -> bool:

@@ -17,7 +17,7 @@ from grading.gradebook.reports.compiler_errors import without_host_details
 from grading.gradebook.scoring import points
 from grading.gradebook.scoring.points import Score
 from grading.results.account import NO_CAP
-from grading.results.results import CheckFailure, Result, Run
+from grading.results.results import CheckFailure, Result, Run, complete
 from grading.support import findings
 from grading.support.findings import Step
 from grading.support.text import clean
@@ -204,6 +204,12 @@ def is_race_in_twin(run: Run) -> bool:
     return is_race and run["attempt"] == "twin"
 
 
+def with_races(result: Result) -> Result:
+    """Returns a result whose findings are those of complete(result). A race in a twin
+    is the only one that needs a run's whole message."""
+    return complete(result) if any(map(is_race_in_twin, result.runs)) else result
+
+
 def races_in_twins(result: Result) -> list[CheckFailure]:
     """The checks skip a part that has nothing more to lose, so only these runs may have
     shown a race."""
@@ -258,6 +264,8 @@ def findings_of(result: Result, score: Score) -> list[Finding]:
 def without_findings(result: Result) -> Result:
     """Returns the result without the runs that its findings show."""
     kept = [index for index, run in enumerate(result.runs) if not is_race_in_twin(run)]
+    if len(kept) == len(result.runs):
+        return dataclasses.replace(result, check_failures=[])
     new_index: dict[int | None, int] = {old: new for new, old in enumerate(kept)}
     outcomes = {
         title: dataclasses.replace(outcome, run=new_index.get(outcome.run))

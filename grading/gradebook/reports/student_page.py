@@ -5,7 +5,7 @@ links to no other page.
 
 A Book has the deadline's grades. A Result has the submission's test outcomes, and a
 Score its points. `counted` is the attempt that counts, with its lateness. Start reading
-at render_report().
+at page_of(), which takes all that a page needs from the Book, and then at render().
 """
 import dataclasses
 import re
@@ -31,6 +31,7 @@ from grading.gradebook.reports.markup import (
     page_header,
     render_page,
 )
+from grading.gradebook.scoring.overrides import AppliedOverrides
 from grading.gradebook.scoring.points import Score
 from grading.results import failure_pages
 from grading.results.results import Result, complete
@@ -41,6 +42,23 @@ LISTED_MAX = 20  # ignored files
 NOTABLE_TIME_FACTOR = 1.05  # the page does not mention a smaller one
 CODE_MAX = 200_000  # characters shown per file
 STYLE = Path(__file__).with_suffix(".css").read_text("utf-8")
+
+
+class Page(typing.NamedTuple):
+    """Everything that a page is rendered from. An unchanged Page is not rendered again
+    (page_files.py), so render() must use nothing else."""
+
+    result: Result  # as stored: with the secrets of hidden tests, but without output
+    reveal: str
+    score: Score
+    applied: AppliedOverrides
+    derived: list[str]  # the steps of the grade's computation
+    is_late: bool
+    authors: str
+    header: str  # HTML
+    graded_at: str  # in this machine's time zone
+    with_notes: Result | None  # the upload whose notes are shown
+    notes_source: str  # HTML
 
 
 def upload_phrase(book: Book, result: Result) -> str:
@@ -166,9 +184,9 @@ def code_listings(result: Result) -> typing.Iterator[str]:
         )
 
 
-def student_footer(result: Result) -> str:
+def student_footer(result: Result, local_time: str) -> str:
     """Renders when and how the submission was graded."""
-    graded = f"graded {format_time(result.graded)}"
+    graded = f"graded {local_time}"
     if result.release:
         graded += f", with the tests of {result.release_name}"
     sentences = [graded, *omission_sentences(result)]
@@ -192,55 +210,80 @@ def notes_section(result: Result) -> list[str]:
     ]
 
 
-def own_notes_section(book: Book, result: Result) -> list[str]:
-    """Renders the student's own notes; [] if there are none. An upload that changes
-    only the notes may not be the one that counts, so the newest notes on the same code
-    are shown."""
+def own_notes(book: Book, result: Result) -> tuple[Result | None, str]:
+    """Returns the upload with the student's own notes, if any, and renders their
+    source. An upload that changes only the notes may not be the one that counts, so the
+    newest notes on the same code are shown."""
     uploads = [
         rated.attempt
         for rated in book.grades_by_submission[result.name][0].attempts
         if rated.attempt.result.notes_path and rated.attempt.result.hash == result.hash
     ]
     if not uploads:
-        return []
+        return None, ""
     newest = uploads[-1]
     source = paths_as_code([newest.result.notes_path])
     if newest is not book.counted_attempt(result).attempt:
         source += ", from another upload of the same code"
         if newest.time:
             source += f", on {datetimes.said(newest.time.astimezone(book.rules.zone))}"
+    return newest.result, source
+
+
+def own_notes_section(page: Page) -> list[str]:
+    """Renders the student's own notes; [] if there are none."""
+    if page.with_notes is None:
+        return []
     return [
         "<h2>Notes that were handed in</h2>",
-        f'<p class="dim">{source}</p>',
-        outcomes.code_block(complete(newest.result).notes_text),
+        f'<p class="dim">{page.notes_source}</p>',
+        outcomes.code_block(complete(page.with_notes).notes_text),
     ]
 
 
-def render_report(book: Book, result: Result, score: Score) -> bytes:
-    """Renders a submission's whole page, with the class's deadline and `reveal`
-    setting."""
-    team, counted = book.grades_by_submission[result.name], book.counted_attempt(result)
-    applied, derived = team[0].applied, derivation.explain_grade(book, team[0], team)
-    result, score = student_view.for_student(book, result, score)
-    result = dataclasses.replace(result, late=counted.is_late)
+def page_of(book: Book, result: Result, score: Score) -> Page:
+    """Returns the inputs of a submission's page. Reads no file."""
+    team = book.grades_by_submission[result.name]
+    is_late = book.counted_attempt(result).is_late
+    with_notes, notes_source = own_notes(book, result)
+    return Page(
+        result=result,
+        reveal=book.reveal,
+        score=student_view.visible_score(book, result, score),
+        applied=team[0].applied,
+        derived=derivation.explain_grade(book, team[0], team),
+        is_late=is_late,
+        authors=author_names(book, result),
+        header=student_header(book, dataclasses.replace(result, late=is_late)),
+        graded_at=format_time(result.graded),
+        with_notes=with_notes,
+        notes_source=notes_source,
+    )
+
+
+def render(page: Page) -> bytes:
+    """Renders a submission's whole page."""
+    score, applied = page.score, page.applied
+    result = student_view.visible_result(complete(page.result), page.reveal)
+    result = dataclasses.replace(result, late=page.is_late)
     observed = check_findings.observe(result, score)
     body = [
-        student_header(book, result),
-        student_summary.overview(observed, applied, derived),
+        page.header,
+        student_summary.overview(observed, applied, page.derived),
         *not_run_section(result),
         *notes_section(result),
         *outcomes.failures_section(observed, applied),
         *outcomes.free_failures_section(observed, applied),
         *outcomes.all_tests_section(observed, applied),
-        *own_notes_section(book, result),
+        *own_notes_section(page),
         *files_section(result),
         *code_listings(result),
-        student_footer(result),
+        student_footer(result, page.graded_at),
     ]
     # A failed run may embed a page that draws it. These are the hashes of its scripts.
     scripts = {run["page_script"] for run in result.runs if run.get("page")}
     return render_page(
-        f"{author_names(book, result)}: {result.title}",
+        f"{page.authors}: {result.title}",
         body,
         STYLE + failure_pages.STYLE,
         failure_pages.OPEN if scripts else "",

@@ -18,6 +18,7 @@ import dataclasses
 
 from grading.gradebook.scoring import overrides, points, rules
 from grading.gradebook.scoring.grades import (
+    Attempt,
     DeadlineInputs,
     Decision,
     ManualEntry,
@@ -46,7 +47,7 @@ def score(
 ) -> AdjustedScore:
     """Returns an attempt's score after the late penalty, and after the overrides and
     manual points in `decisions`."""
-    collector = DecisionCollector(rated, deadline)
+    collector = DecisionCollector(rated.attempt, deadline)
     collector.add_all(decisions)
     applied, result = collector.applied, rated.attempt.result
     total_overrides = applied.total
@@ -86,8 +87,8 @@ class DecisionCollector:
     team. Such a repetition counts only once.
     """
 
-    def __init__(self, rated: RatedAttempt, deadline: DeadlineInputs) -> None:
-        self.attempt = rated.attempt
+    def __init__(self, attempt: Attempt, deadline: DeadlineInputs) -> None:
+        self.attempt = attempt
         self.manual_max = sum(deadline.manual_maximums.values())
         self.applied = AppliedOverrides()
         self.errors: list[str] = []

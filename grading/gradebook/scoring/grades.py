@@ -22,7 +22,7 @@ import dataclasses
 import datetime
 import functools
 import typing
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from grading.formats.people import Person
 from grading.gradebook.scoring import points
@@ -182,9 +182,9 @@ class Decision:
     names_an_attempt: bool = False  # it has a label in place of a student's name
     is_personal: bool = False  # it changes one student, and no teammate
 
-    def is_about(self, uids: Iterable[str]) -> bool:
+    def is_about(self, uids: Collection[str]) -> bool:
         """Returns whether the entry names any of these people."""
-        return not set(uids).isdisjoint(self.uids or ())
+        return any(uid in uids for uid in self.uids or ())
 
     def applies_to(self, member: str) -> bool:
         """Returns whether an entry about a team applies to this member."""

@@ -7,12 +7,12 @@ import re
 
 import pytest
 
-from grading.commands import report
 from grading.gradebook.exports import feedback, github, gradescope, junit
 from grading.gradebook.reports import (
     check_findings,
     class_failures,
     class_page,
+    results_json,
     student_page,
     student_summary,
 )
@@ -119,7 +119,7 @@ def section(page, name):
 
 def report_of(place, result):
     book = a_book(place, [result])
-    return student_page.render_report(book, *book.scored[0]).decode()
+    return student_page.render(student_page.page_of(book, *book.scored[0])).decode()
 
 
 def summaries(result):
@@ -503,7 +503,7 @@ def test_a_result_has_the_step_of_each_test(lab, name, step, last):
 
 def test_results_json_lists_a_finding_and_not_a_failed_test(place):
     book = a_book(place, [capped_by(MEMORY)])
-    ann = report.summary_of(book, *book.scored[0])
+    ann = results_json.summary_of(book, *book.scored[0])
     assert set(ann["outcomes"].values()) == {"pass"}
     assert ann["points"] == 95
     assert ann["findings"] == [

@@ -203,11 +203,9 @@ def test_a_report_takes_the_format_of_the_uploaded_file():
     def convert(name):
         return report_paths.convert_report(name, b"page", "text")
 
-    assert (convert("a.b.HTML"), convert("a.c"), convert("a.pdf")) == (
-        b"page",
-        b"text",
-        None,
-    )
+    assert (convert("a.b.HTML"), convert("a.c")) == (b"page", b"text")
+    names = "a.b.HTML", "a.c", "a.pdf", "lab.zip"
+    assert list(map(report_paths.can_hold_report, names)) == [True, True, False, True]
     with zipfile.ZipFile(io.BytesIO(convert("lab.zip"))) as archive:
         assert archive.read("report.html") == b"page"
     with tarfile.open(fileobj=io.BytesIO(convert("lab.tar.gz")), mode="r:gz") as tar:

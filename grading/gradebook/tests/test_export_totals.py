@@ -1,7 +1,7 @@
 """Tests which deadlines count in a term's total, and when it may be exported."""
 import pytest
 
-from grading.commands.term import deadline_commands
+from grading.commands.term import opening
 from grading.gradebook.exports import lms_import, term_reports, term_table
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.scoring.grades import Doubt
@@ -27,7 +27,7 @@ class Totals:
 
     def __init__(self, directory):
         term = term_settings.read(directory)
-        first = deadline_commands.table_of(term, Ledger(str(directory)))
+        first = opening.table_of(term, Ledger(str(directory)))
         self.inputs = term, first.ledger, first.books, first.weights
         self.book, self.weights = first.books["1-a"], first.weights
         self.ann, self.bob = first.rows

@@ -130,6 +130,7 @@ def test_regrading_one_student_changes_no_other_students_files(out):
         "results.json",
         "gradebook.csv",
         "journal.jsonl",
+        "stamps.json",
     }, "grading one student again changes no other's files"
     assert (
         os.path.getmtime(f"{out}/pages/ann.html") == 1

@@ -16,6 +16,7 @@ from grading.commands.term import (
     deadline_commands,
     editions,
     layout,
+    opening,
     scheme,
     term_def,
     upgrade,
@@ -316,7 +317,7 @@ def test_unread_work_is_not_zero(scratch):
         out, a_result("j", "Jane Doe"), a_result("e", "Eva Müller", rejected="damaged")
     )
     ledger = Ledger(scratch)
-    table = deadline_commands.table_of(term, ledger)
+    table = opening.table_of(term, ledger)
     assert [row.total for row in table.rows.values()] == [90, None, 0]
     term_reports.publish(table)
     assert "\"'=<b>" in read(scratch, "term.csv")

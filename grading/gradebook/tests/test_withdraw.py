@@ -207,5 +207,5 @@ def test_it_works_without_a_term(term, capsys):
     os.rename(term.top / OUT, out)
     script = stored_term.SCRIPT
     script["run"](script["arguments"](["withdraw", "1", "2", "--out", out]))
-    stored_term.actions.solutions.private.clear()
+    stored_term.solutions.private.clear()
     assert "points changed: Ann Ames 10 to 40" in capsys.readouterr().out

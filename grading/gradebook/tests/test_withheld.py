@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from grading.commands import export
-from grading.commands.term import deadline_commands
+from grading.commands.term import opening
 from grading.gradebook.exports import feedback, report_zip, term_reports
 from grading.gradebook.exports.github import export_github
 from grading.gradebook.exports.gradescope import export_gradescope
@@ -72,7 +72,7 @@ def test_githubs_summary_is_marked(book, monkeypatch):
 
 def test_a_page_and_a_comment_are_marked(book):
     assert_marked_for_a_student(
-        student_page.render_report(book, *book.scored[0]).decode()
+        student_page.render(student_page.page_of(book, *book.scored[0])).decode()
     )
     assert_marked_for_a_student(feedback.worksheet_comment(book, *book.scored[0]))
 
@@ -104,10 +104,10 @@ def test_the_total_is_marked_and_withheld(scratch):
         upload = (1, "Ann", 901, "2020-10-20 12:00:00 Z", "one two")
         term.run("1-a", term.download([upload]))
         ledger = Ledger(str(term.top))
-        books = deadline_commands.table_of(ledger.term, ledger).books
+        books = opening.table_of(ledger.term, ledger).books
         ((uid, grade),) = books["1-a"].grades.items()
         grade.doubts = [Doubt(DOUBT)]
-        table = deadline_commands.table_of(ledger.term, ledger)
+        table = opening.table_of(ledger.term, ledger)
         term_reports.publish(table)
         assert DOUBT in term.rows("term.csv")[0]["note"]
         assert DOUBT in table.as_book().grades[uid].doubt

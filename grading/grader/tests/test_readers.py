@@ -66,7 +66,7 @@ def test_a_malformed_entry_is_named_and_spares_the_others(capsys, junk):
 def test_a_missing_library_is_named_in_one_line(tmp_path, module, package):
     (tmp_path / f"{module}.py").write_text("raise ModuleNotFoundError(name=__name__)")
     done = subprocess.run(
-        [f"{TOP}/grading/grade", "--help"],
+        [f"{TOP}/grading/grade", "report", "1"],
         env=os.environ | {"PYTHONPATH": str(tmp_path)},
         capture_output=True,
         text=True,

@@ -165,5 +165,5 @@ def test_an_upgraded_solution_without_a_later_file_stays_withheld(scratch):
     path = Path(results.file_of(scratch, result))
     path.write_text(path.read_text().replace('"finding_cap": null,', ""))
     migrate(scratch)
-    (migrated,) = results.each_of(scratch, result.lab)
+    (migrated,) = results.load(scratch, result.lab).values()
     assert [gap.why for gap in evidence.gaps(migrated)] == [evidence.NEEDS_UPDATE]

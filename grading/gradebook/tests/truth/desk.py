@@ -7,11 +7,13 @@ docs/reference/grading-directories.md describes.
 import csv
 import dataclasses
 import io
+import itertools
 import json
 import re
 import zipfile
 
 from grading.gradebook.tests.stored_term import Interruption, StoredTerm
+from grading.gradebook.tests.truth import afresh
 from grading.gradebook.tests.truth.received import Document
 from grading.gradebook.tests.truth.systems import Column, Row, System, name_of
 from grading.gradebook.tests.truth.world import (
@@ -80,6 +82,11 @@ def points_in(row: Row, deadline: Deadline) -> str:
     return text
 
 
+def require_same(command: str, differences: list[str]) -> None:
+    if differences:
+        raise Failure(f"I11: `{command}` is not as computed afresh: {differences[0]}")
+
+
 class Desk:
     def __init__(self, world: World, system: System, term: StoredTerm) -> None:
         self.world, self.system, self.term = world, system, term
@@ -90,6 +97,7 @@ class Desk:
         self.delimiter = system.rng.choice(",,;")  # of each overrides.csv
         # Those whose points a command has called changed, since their last export.
         self.announced: set[tuple[str, Person]] = set()
+        self.students_in_turn = itertools.cycle(world.people)
 
     def run(
         self,
@@ -108,6 +116,9 @@ class Desk:
         self.world.record(f"$ {command} {interruption or ''}".rstrip())
         self.term.set_clock(self.world.now.timestamp())
         self.output = ""
+        self.compare_explain()
+        is_repeatable = afresh.is_repeatable(words)
+        expected = afresh.fresh_outputs(self.term, words) if is_repeatable else {}
         try:
             if interruption:
                 self.term.run_interrupted(interruption, *words)
@@ -115,6 +126,9 @@ class Desk:
                 self.output = self.term.run(*words)
         except AssertionError as error:
             raise Refusal(f"the command failed: {error}") from error
+        if expected:
+            got = afresh.outputs_in(self.term.top, self.output)
+            require_same(command, afresh.differences(expected, got))
         self.world.wait(1)
         for document in filter(None, [download, roster]):
             self.received.add(document)
@@ -124,6 +138,12 @@ class Desk:
             r"lab (1-\w): points changed: (.*)", self.output
         ):
             self.announced |= {(name, person) for person in self.people_at(change)}
+
+    def compare_explain(self) -> None:
+        """Before each command, and so after each edit, explains another student."""
+        student = next(self.students_in_turn).student_id
+        differences = afresh.differences_in_explain(self.term, student)
+        require_same(f"explain {student}", differences)
 
     def write_settings(self) -> None:
         lines = ["format = 2", 'name = "T"', 'zone = "America/New_York"', "[late]"]

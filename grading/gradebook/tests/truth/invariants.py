@@ -11,6 +11,7 @@ I7  A report reaches its authors and no one else, and has their true points.
 I8  If a grade differs from its last export, a command has announced the change.
 I9  A withdrawn download changes no grade (see instructor.py).
 I10 A remedy is printed for pasting, and changes no one else's grade (see remedies.py).
+I11 Each output is that of a fresh computation (see afresh.py).
 """
 
 import re
