@@ -5,6 +5,7 @@
 
 #include "common/rpc/rpc.h"
 #include "common/runtime/clock.h"
+#include "common/runtime/form.h"
 #include "lab3-paxos/acceptor.h"
 #include "lab3-paxos/api.pb-c.h"
 // STAFF BEGIN raft
@@ -26,12 +27,19 @@ ask_status(struct node *node, const char *to,
 
 static void print_server(const char *name, const Px__ServerStatusReply *r)
 {
-    printf("%-12s  slot %" PRId64 ": %" PRIu64 " operations, %" PRIu64
-           " keys, %" PRIu64 " bytes, %u sessions\n",
-           name, r->next, r->applied, r->keys, r->bytes, r->sessions);
-    printf("%-12s  filled %" PRIu64 " slots itself, %" PRIu64
-           " are no-ops; %" PRIu64 " operations wait\n",
-           "", r->ours, r->no_ops, r->waiting);
+    if (form_shows((uint64_t)r->next))
+        printf("%-12s  slot %" PRId64, name, r->next);
+    else
+        printf("%-12s  running", name);
+    form_print_count(": ", r->applied, "operations");
+    form_print_count(", ", r->keys, "keys");
+    form_print_count(", ", r->bytes, "bytes");
+    form_print_count(", ", r->sessions, "sessions");
+    if (form_shows(r->ours))
+        printf("\n%-12s  filled %" PRIu64 " slots itself", "", r->ours);
+    form_print_count(", ", r->no_ops, "are no-ops");
+    form_print_count("; ", r->waiting, "operations wait");
+    putchar('\n');
 }
 
 // Prints the state of a server's log. False: it did not answer.

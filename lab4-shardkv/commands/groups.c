@@ -192,9 +192,11 @@ static void print_server(const char *name, const Shard__ShardsStatusReply *r)
            r->config == NULL ? 0 : r->config->number);
     print_shards("serves", groups_serving(r));
     print_shards("waits for", groups_incoming(r));
-    printf("\n%-12s  slot %" PRId64 ": %" PRIu64 " operations; %" PRIu64
-           " keys, %" PRIu64 " bytes",
-           "", r->next, r->applied, keys, bytes);
+    if (form_shows((uint64_t)r->next))
+        printf("\n%-12s  slot %" PRId64, "", r->next);
+    form_print_count(": ", r->applied, "operations");
+    form_print_count("; ", keys, "keys");
+    form_print_count(", ", bytes, "bytes");
     if (r->frozen > 0)
         printf("; %u frozen shards, %" PRIu64 " bytes", r->frozen,
                r->frozen_bytes);
