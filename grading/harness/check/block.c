@@ -510,8 +510,10 @@ static void add_rule(struct screen *s, const struct block *b)
     free(rule);
 }
 
-static char *cost_of_tool(enum finding finding)
+static char *cost_of_tool(const struct block *b, enum finding finding)
 {
+    if (graded_is_own(b->test))
+        return NULL;
     if (finding == FINDING_LOCK_CYCLE)
         return xstrdup("no points, unless a run deadlocks");
     if (finding_price(finding, STEP_MEMORY) == PRICE_FREE)
@@ -525,13 +527,13 @@ static char *cost_of(const struct block *b)
 {
     enum finding finding = b->trial->finding;
     if (finding_is_of_tool(finding))
-        return cost_of_tool(finding);
+        return cost_of_tool(b, finding);
     if (finding_whose(finding) == WHOSE_MACHINE)
         return xasprintf("none, since %s: run the test again",
                          finding_text(finding));
     enum step step = setting_is_simulated(b->program) ? STEP_SEEDS : STEP_TEST;
     if ((finding_price(finding, step) & PRICE_CAP) == 0 ||
-        term_caps().wrong_answer == 100)
+        term_caps().wrong_answer == 100 || graded_is_own(b->test))
         return NULL;
     // The finding's text speaks of a client, which not every test has.
     return xasprintf("caps its part at %d %%: %s", term_caps().wrong_answer,
@@ -720,7 +722,7 @@ void block_print_noted(FILE *out, const struct block *b, enum finding finding,
 {
     struct screen s = {.columns = b->rows > 0 ? b->columns : WIDE_COLUMNS};
     add_text(&s, SCREEN_ALWAYS, NULL, xstrdup(report));
-    add_text(&s, SCREEN_ALWAYS, "cost", cost_of_tool(finding));
+    add_text(&s, SCREEN_ALWAYS, "cost", cost_of_tool(b, finding));
     screen_print(out, &s);
     block_print_again(out, b);
 }

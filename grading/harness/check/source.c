@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "common/runtime/alloc.h"
+#include "grading/harness/check/graded.h"
 #include "grading/harness/check/setting.h"
 
 enum {
@@ -87,7 +88,9 @@ static bool is_given(const struct symbol *frame)
 
 bool source_is_students(const struct symbol *frame)
 {
-    return is_lab_or_test(frame) && !is_test(frame) && !is_given(frame);
+    if (is_test(frame) && &course_has_own_tests == NULL)
+        return false;
+    return is_lab_or_test(frame) && !is_given(frame);
 }
 
 // --- Resolving a stack ------------------------------------------------------

@@ -261,8 +261,7 @@ static void end_greedy(enum finding finding)
 // The tests of the course's own tools have no claim.
 static bool runs_lab_code(const struct graded_test *test)
 {
-    return test->claim != NULL ||
-           (test->part != NULL && strcmp(test->part, OWN_PART) == 0);
+    return test->claim != NULL || graded_is_own(test);
 }
 
 // Of a lab's test that calls the code under test itself. The process of a

@@ -93,8 +93,6 @@ static void interrupt(int number)
 
 // --- which tests ---
 
-extern char course_has_own_tests __attribute__((weak)); // own.h defines it
-
 // A student may have copied the entry of a graded test.
 static void move_to_own_part(struct graded_test *test)
 {

@@ -469,8 +469,7 @@ static void print_details(const struct run *run)
     if (isatty(STDOUT_FILENO))
         show_next(run, order_next_step(run));
     if (run->passed + run->failed == 0) {
-        printf("No test was executed: none of these %zu programs has one",
-               run->program_count);
+        printf("No test was executed: there is none");
         show_selection();
         printf(".\n");
         if (setting_is_on("SIM"))

@@ -1,5 +1,6 @@
 // operations.c - operations of a key/value service, one by one.
 #define CLUSTER_NO_PLACES
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/focus.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/workload/reruns.h"
@@ -260,17 +261,24 @@ static void accuse_missing(const char *expected, struct slice got)
               slice_of(missing, strnlen(missing, FOCUS_TEXT_BYTES - 1)));
 }
 
+// Returns the value in quotation marks, or the beginning of a long one.
+static const char *quoted(struct slice value)
+{
+    if (value.size <= SHOWN)
+        return unit_text("'%.*s'", (int)value.size, (const char *)value.data);
+    return unit_text("'%.*s...' (%zu bytes)", SHOWN, (const char *)value.data,
+                     value.size);
+}
+
 void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
                       const char *value)
 {
     if (answer == NULL)
         client_fail_unanswered(c, ended_by);
     struct slice got = slice_of(answer->value.data, answer->value.len);
-    int shown = (int)(got.size < SHOWN ? got.size : SHOWN);
     if (value == NULL && answer->found)
-        cluster_fail_answer(c,
-                            "%s: there should be no value, and there is '%.*s'",
-                            ended, shown, (const char *)got.data);
+        cluster_fail_answer(c, "%s: there should be no value, and there is %s",
+                            ended, quoted(got));
     if (value == NULL)
         return;
     if (answer->found && slice_equal(got, slice_text(value)))
@@ -279,13 +287,12 @@ void kv_expect_answer(struct cluster *c, const Kv__Answer *answer,
     if (!answer->found && !is_refusal(answer))
         unit_answers_begin();
     if (!answer->found)
-        cluster_fail(c,
-                     "%s: the value should be '%.*s', and there is none (%s%s)",
-                     ended, SHOWN, value, status_name(answer),
+        cluster_fail(c, "%s: the value should be %s, and there is none (%s%s)",
+                     ended, quoted(slice_text(value)), status_name(answer),
                      got.size > 0 ? ", but `found` is false" : "");
     char *rerun = reruns_find_in_value(ended_by, slice_text(value), got);
-    cluster_fail_answer(c, "%s: the value should be '%.*s', and is '%.*s'%s%s",
-                        ended, SHOWN, value, shown, (const char *)got.data,
+    cluster_fail_answer(c, "%s: the value should be %s, and is %s%s%s", ended,
+                        quoted(slice_text(value)), quoted(got),
                         rerun != NULL ? "\n" : "", rerun != NULL ? rerun : "");
 }
 

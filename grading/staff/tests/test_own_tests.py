@@ -1,6 +1,7 @@
 """Tests what a student adds to a handout: tests, and a MapReduce application."""
 import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -166,6 +167,29 @@ def test_the_cluster_example_finds_a_mistake_and_gets_a_page(top):
     assert Path(top, row["folder"], "page.html").exists()
 
 
+def test_a_crash_in_an_own_test_is_not_blamed_on_provided_code(top):
+    (top / TESTS / "plain_test.c").write_text(PLAIN)
+    (top / TESTS / "mine.c").write_text("int from_helper(void) { return 7; }\n")
+    succeeds, said = make(top, "test", "T=fail_crash")
+    assert not succeeds and "plain_test.c:" in said and "raise(SIGSEGV)" in said, said
+    assert "only provided code" not in said, said
+
+
+def test_an_own_test_is_named_by_its_file_and_has_no_cost(top):
+    example = (top / TESTS / "examples/my_cluster_test.c").read_text()
+    failing = example.replace('cluster_kill(c, "w1");', 'cluster_fail_answer(c, "no");')
+    (top / TESTS / "cost_cluster_test.c").write_text(failing)
+    succeeds, said = make(top, "test", "T=cost_cluster_test", "SIM=1")
+    assert not succeeds and "cost_cluster_test.c:" in said, said
+    assert "caps its part" not in said, said
+
+
+def test_a_mistyped_name_is_quoted(top):
+    shutil.copy(top / TESTS / "examples/my_test.c", top / TESTS)
+    succeeds, said = make(top, "test", "PART=own", "T=idel")
+    assert not succeeds and "there is none with T='idel' and PART='own'" in said, said
+
+
 def test_a_new_application_needs_no_edit_of_a_provided_file(top):
     added = top / "lab1-mapreduce/app_mine.c"
     index = (top / "lab1-mapreduce/app_index.c").read_text()
@@ -196,3 +220,14 @@ def test_coverage_counts_own_tests_also_in_a_renamed_handout(top):
         renamed.rename(top)
     assert succeeds and "lines  lab1-mapreduce/job.c" in said, said
     assert (top / "build/coverage/unreached.txt").read_text() == before
+
+
+def test_two_commands_at_once_build_in_turn(top):
+    shutil.copy(top / TESTS / "examples/my_cluster_test.c", top / TESTS)
+    assert make(top, "test", "PART=own")[0]
+    (top / "lab1-mapreduce/job.c").touch()
+    with ThreadPoolExecutor() as pool:
+        runs = [pool.submit(make, top, "test", "PART=own") for _ in range(2)]
+    said = "".join(each.result()[1] for each in runs)
+    assert all(each.result()[0] for each in runs), said
+    assert said.count("lab1-mapreduce/job.o\n") == 1, said

@@ -243,6 +243,15 @@ def test_a_clerk_that_gives_up_is_not_called_late(tree):
     assert "in time" not in screen
 
 
+def test_a_long_value_is_marked_as_abridged(tree):
+    path = "lab2-pbservice/tests/pb_cluster_test.c"
+    expects = 'kv_expect(c, "c1", "a", "1");'
+    wrong = expects.replace('"1"', f'"{"x" * 100}"')
+    with changed(tree, {path: Path(path).read_text().replace(expects, wrong)}):
+        screen, _ = screen_of(tree, "2", "lab2 sim: only the primary answers")
+    assert "x...' (100 bytes), and is '1'" in " ".join(screen.split())
+
+
 def test_an_append_that_ran_twice_is_called_that(tree):
     with changed(tree, tables.plant(bug_of("lab2", "P45"))):
         screen, _ = screen_of(tree, "2", "lab2 sim: late requests do not run")

@@ -11,7 +11,8 @@ enum { REDUCES = 2 };
 
 static void another_worker_takes_over(struct cluster *c)
 {
-    // Each line becomes a map task, since it is longer than --split.
+    // Each line becomes a map task, since it is longer than --split. Without
+    // that option, a task has about 4 MiB, so this file would be one task.
     const char *inputs[] = {"files/in"};
     write_text(inputs[0], "to be or not\nto be or not\n");
     cluster_start(c, "master",
@@ -28,9 +29,9 @@ static void another_worker_takes_over(struct cluster *c)
     cluster_start(c, "w2", "worker");
     cluster_expect_exit(c, "master", 0, SOON);
 
-    ck_assert_pstr_eq(
-        sequential_run(&app_index, NULL, inputs, 1, REDUCES, "files/right"),
-        NULL);
+    const char *error =
+        sequential_run(&app_index, NULL, inputs, 1, REDUCES, "files/right");
+    ck_assert_msg(error == NULL, "the sequential run failed: %s", error);
     expect_same_output("files/out", "files/right");
 }
 
@@ -42,6 +43,6 @@ static const struct cluster_test tests[] = {
 
 int main(int argc, char **argv)
 {
-    return cluster_main(argc, argv, "my cluster", &lab1, tests,
+    return cluster_main(argc, argv, __FILE_NAME__, &lab1, tests,
                         sizeof tests / sizeof tests[0]);
 }

@@ -28,6 +28,6 @@ static const struct cluster_test tests[] = {
 
 int main(int argc, char **argv)
 {
-    return cluster_main(argc, argv, "my cluster", &lab2, tests,
+    return cluster_main(argc, argv, __FILE_NAME__, &lab2, tests,
                         sizeof tests / sizeof tests[0]);
 }

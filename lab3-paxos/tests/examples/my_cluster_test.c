@@ -42,6 +42,6 @@ static const struct cluster_test tests[] = {
 
 int main(int argc, char **argv)
 {
-    return cluster_main(argc, argv, "my cluster", &lab3, tests,
+    return cluster_main(argc, argv, __FILE_NAME__, &lab3, tests,
                         sizeof tests / sizeof tests[0]);
 }

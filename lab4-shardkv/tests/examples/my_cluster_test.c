@@ -9,7 +9,8 @@ static void a_shard_moves_with_its_data(struct cluster *c)
 {
     begin_groups(c, "ab", "a"); // starts groups a and b; only a has joined
     start_clerks(c, "k1 k2");
-    const char *key = key_in(0); // a key of shard 0
+    // A key of shard 0. For more, nth_key_in(0, n, key) fills a char[KEY_SIZE].
+    const char *key = key_in(0);
     kv_put(c, "k1", key, "a");
 
     join(c, "b");
@@ -27,6 +28,6 @@ static const struct cluster_test tests[] = {
 
 int main(int argc, char **argv)
 {
-    return cluster_main(argc, argv, "my cluster", &lab4, tests,
+    return cluster_main(argc, argv, __FILE_NAME__, &lab4, tests,
                         sizeof tests / sizeof tests[0]);
 }

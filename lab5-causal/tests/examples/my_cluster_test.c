@@ -22,6 +22,6 @@ static const struct cluster_test tests[] = {
 
 int main(int argc, char **argv)
 {
-    return cluster_main(argc, argv, "my cluster", &lab5, tests,
+    return cluster_main(argc, argv, __FILE_NAME__, &lab5, tests,
                         sizeof tests / sizeof tests[0]);
 }

@@ -22,6 +22,6 @@ static const struct cluster_test tests[] = {
 
 int main(int argc, char **argv)
 {
-    return cluster_main(argc, argv, "my cluster", &lab3_on_raft, tests,
+    return cluster_main(argc, argv, __FILE_NAME__, &lab3_on_raft, tests,
                         sizeof tests / sizeof tests[0]);
 }

@@ -30,6 +30,6 @@ static const struct cluster_test tests[] = {
 
 int main(int argc, char **argv)
 {
-    return cluster_main(argc, argv, "my cluster", &lab4, tests,
+    return cluster_main(argc, argv, __FILE_NAME__, &lab4, tests,
                         sizeof tests / sizeof tests[0]);
 }
