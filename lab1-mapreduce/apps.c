@@ -9,10 +9,10 @@ static const struct mr_app *const apps[] = {&app_wc, &app_index, &app_grep};
 
 // The linker's names for the two ends of the section that APP_REGISTER fills.
 // Both are NULL if no file uses it.
-#define OF_LINKER(name)                                                        \
+#define APP_SYMBOL(name)                                                       \
     __asm__(name) __attribute__((weak, visibility("hidden")))
-extern const struct mr_app *const added[] OF_LINKER("__start_mr_apps");
-extern const struct mr_app *const added_end[] OF_LINKER("__stop_mr_apps");
+extern const struct mr_app *const added[] APP_SYMBOL("__start_mr_apps");
+extern const struct mr_app *const added_end[] APP_SYMBOL("__stop_mr_apps");
 
 const struct mr_app *app_find(const char *name)
 {
