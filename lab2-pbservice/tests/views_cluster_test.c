@@ -112,6 +112,14 @@ static void a_reply_reports_the_acknowledgement(struct cluster *c)
     ck_assert_msg(ping(c, "k1", 1).acknowledged,
                   "the primary k1 has pinged 1 in view 1, but the reply does "
                   "not have `acknowledged` set");
+    ck_assert_msg(ping(c, "k2", 0).number == 2, "k2 has not become the backup");
+    ck_assert_msg(!ping(c, "k2", 2).acknowledged,
+                  "only the backup k2 has pinged 2 in view 2, but the reply "
+                  "has `acknowledged` set");
+    ping(c, "k1", 2);
+    ck_assert_msg(ping(c, "k3", 0).acknowledged,
+                  "the primary k1 has pinged 2 in view 2, but the reply to the "
+                  "idle k3 does not have `acknowledged` set");
 }
 
 static void the_second_server_is_backup(struct cluster *c)

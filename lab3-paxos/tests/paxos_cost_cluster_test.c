@@ -45,7 +45,10 @@ static void one_round_at_a_time(struct cluster *c)
                                              .delay_min_ticks = 1,
                                              .delay_max_ticks = 1});
     for (int64_t i = 0; i < SERIAL; i++) {
-        peers_start(p, "s1", i, "by a worker");
+        if (i % 2 == 0)
+            peers_start(p, "s1", i, "by a worker");
+        else
+            peers_begin_propose(p, "s1", i, "by another call", SOON);
         peers_decide(p, "s1", i, "by this call", SOON);
     }
     uint64_t prepares = calls(c, "Paxos.Prepare");

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/rpc/faults.h"
 #include "common/runtime/clock.h"
 #include "grading/harness/check/rule.h"
 #include "lab3-paxos/paxos.h"
@@ -283,16 +284,22 @@ static void a_quorum_may_leave_out_its_proposer(struct cluster *c)
     peers_end(p);
 }
 
-// Requests take longer than a proposer waits for votes at first.
+// The requests of one phase, and then of both, take longer than a proposer
+// waits for votes at first.
 static void expect_a_decision_of_slow_peers(struct cluster *c, struct peers *p,
                                             int64_t instance)
 {
-    cluster_clear(c);
-    cluster_inject(c, &(struct cluster_rule){.delay_percent = 100,
-                                             .delay_min_ticks = 6,
-                                             .delay_max_ticks = 6});
-    peers_start(p, "s1", instance, "slow");
-    peers_await(p, "s1", instance, SOON);
+    static const char *const methods[] = {"Paxos.Accept", "Paxos.Prepare",
+                                          NULL};
+    for (int i = 0; i < 3; i++) {
+        cluster_clear(c);
+        cluster_inject(c, &(struct cluster_rule){.method = methods[i],
+                                                 .delay_percent = 100,
+                                                 .delay_min_ticks = 6,
+                                                 .delay_max_ticks = 6});
+        peers_start(p, "s1", instance + i, "slow");
+        peers_await(p, "s1", instance + i, SOON);
+    }
 }
 
 enum {
@@ -354,7 +361,7 @@ static int64_t expect_backoff(struct cluster *c, struct peers *p)
                       INSTANCES * PEERS * MOST, "calls of competing peers");
     unit_rule("1.9", "A proposer decides even if all votes are slow: it waits "
                      "longer where rounds take longer.");
-    expect_a_decision_of_slow_peers(c, p, INSTANCES);
+    expect_a_decision_of_slow_peers(c, p, 100);
     unit_rule_end();
     return INSTANCES + 1;
 }
@@ -385,10 +392,16 @@ static void a_failed_round_waits_for_no_further_vote(struct cluster *c)
     struct peers *p = peers_begin_patient(c, 5, SOON / 4);
     probe_begin(p);
     for (unsigned k = 1; k <= 3; k++)
-        probe_expect(p, probe_prepare(p, peer_name(k), 0, ballot(9)), OK);
+        for (int64_t i = 0; i < 2; i++)
+            probe_expect(p, probe_prepare(p, peer_name(k), i, ballot(9)), OK);
     cluster_pause(c, "s5");
     peers_start(p, "s1", 0, "own");
     peers_await(p, "s1", 0, SOON / 2);
+    cluster_flags(c, FAULT_FAST_LOSS); // a call that fails is a vote less, too
+    cluster_lose(c, "s2", NULL, 100, 0);
+    peers_start(p, "s1", 1, "own");
+    peers_await(p, "s1", 1, SOON / 2);
+    cluster_clear(c);
     cluster_resume(c, "s5");
     peers_end(p);
 }
