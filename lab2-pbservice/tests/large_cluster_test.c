@@ -2,6 +2,7 @@
 // waits for a ping.
 #include <string.h>
 
+#include "common/runtime/world.h"
 #include "grading/workload.h"
 #include "lab2-pbservice/tests/lab2.h"
 #include "lab2-pbservice/tests/points.h"
@@ -21,16 +22,36 @@ static bool s1_is_replaced(struct cluster *c)
     return replaced;
 }
 
-static void a_lost_large_call_stops_no_pings(struct cluster *c)
+static char value[VALUE_BYTES];
+
+static void begin_with_a_large_value(struct cluster *c)
 {
-    static char value[VALUE_BYTES];
     memset(value, 'x', sizeof value - 1);
     start_views(c);
     start_server(c, "s1");
     cluster_start_clerks(c, "c1", "--tick %d", (int)cluster_tick_ms());
     kv_put(c, "c1", "king", "lear");
     kv_put(c, "c1", "large", value);
+}
 
+// Only a simulation limits the rate. It is twice the least that timeouts must
+// allow for.
+static void a_large_transfer_gets_its_time(struct cluster *c)
+{
+    begin_with_a_large_value(c);
+    kv_put(c, "c1", "second", value);
+    kv_put(c, "c1", "third", value);
+    cluster_log(c, "from now on, a server receives 128 KiB in a tick");
+    world_limit_bandwidth(INT64_C(2000) * RPC_TICK_BYTES / cluster_tick_ms());
+    start_server(c, "s2");
+    await_service(c);
+    kv_expect(c, "c1", "king", "lear");
+    world_limit_bandwidth(0);
+}
+
+static void a_lost_large_call_stops_no_pings(struct cluster *c)
+{
+    begin_with_a_large_value(c);
     cluster_cut(c, "s1", "s2", CUT_SILENT);
     start_server(c, "s2");
     never(c, s1_is_replaced(c), CUT_TICKS,
@@ -62,6 +83,11 @@ int main(int argc, char **argv)
                               "A primary keeps pinging while it waits for a "
                               "state transfer or a forward of 1 MB.",
                               .open.weight = 1),
+        CLUSTER_TEST("2b", 40, "views s1 s2 c1", "2.7", 0, GRADED_PROGRESS,
+                     "a large transfer gets its time",
+                     a_large_transfer_gets_its_time,
+                     "A call's timeout grows with the size of its request.",
+                     .form = FORM_OPEN),
     };
     return cluster_main(argc, argv, "lab2 large", &lab2, tests,
                         sizeof tests / sizeof tests[0]);
