@@ -80,11 +80,12 @@ static void start_single_tasks(struct cluster *c)
     cluster_start(c, "w1", "worker");
 }
 
-// `cause` comes `after_ms` after the master has started this attempt of w1's.
-static void expect_prompt_answer(struct cluster *c, uint32_t attempt,
+// Waits until the master has started so many attempts. `cause` comes `after_ms`
+// later.
+static void expect_prompt_answer(struct cluster *c, uint32_t attempts,
                                  int64_t after_ms, const char *cause)
 {
-    eventually(c, lab1_status(c).attempts == attempt, SOON, "w1 gets a task");
+    eventually(c, lab1_status(c).attempts == attempts, SOON, "w1 gets a task");
     int64_t due_ms = clock_now_ms() + after_ms;
     eventually(c, clock_now_ms() >= due_ms - cluster_tick_ms(), SOON,
                "time passes");
@@ -126,8 +127,11 @@ static void a_failure_ends_a_hold(struct cluster *c)
 
 static void silence_ends_a_hold(struct cluster *c)
 {
-    cluster_crash_at(c, "w1", CRASH_OUTFILE_BEGIN, NULL, 1);
+    cluster_hold_at(c, "w1", CRASH_OUTFILE_BEGIN, NULL, 1);
     start_single_tasks(c);
+    eventually(c, cluster_ran(c, "w1", "master", "Master.Heartbeat") > 0, SOON,
+               "w1 sends a heartbeat");
+    cluster_kill(c, "w1");
     expect_prompt_answer(c, 1, JOB_SILENT_MS,
                          "the time when w1 has been silent for too long");
 }
