@@ -334,11 +334,16 @@ static void expect_failed_rounds_to_end(struct cluster *c, struct peers *p,
         return;
     // The same with s5 running tells a wait for its vote from a pause.
     int with_s5 = time_rejected_rounds(p, first + REJECTED_INSTANCES);
+    bool waits_for_s5 = 2 * with_s5 < took;
+    if (waits_for_s5)
+        unit_rule(
+            "1.9",
+            "A round has failed as soon as a quorum is no longer possible.");
     ck_abort_msg("%d instances whose first round is rejected took %d ticks "
                  "(limit: below %d) while s5 was paused, and %d while it ran: "
                  "%s",
                  REJECTED_INSTANCES, took, REJECTED_TICKS, with_s5,
-                 2 * with_s5 < took
+                 waits_for_s5
                      ? "s1 waits for s5 although a quorum is no longer possible"
                      : "s1 pauses too long before its next round");
 }
@@ -370,10 +375,7 @@ static void competing_proposers_decide(struct cluster *c)
 {
     struct peers *p = begin(c, 5);
     int64_t next = expect_backoff(c, p);
-    unit_rule("1.9",
-              "A round has failed as soon as a quorum is no longer possible.");
     expect_failed_rounds_to_end(c, p, next);
-    unit_rule_end();
     peers_end(p);
 }
 

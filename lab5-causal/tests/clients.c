@@ -206,11 +206,12 @@ static void note_reply(struct run *r, struct user *u,
         u->servers |= 1u << o->server;
     }
     // Part 5c has no stub of its own, and begins with the stamps.
-    if (r->sessions && o->put && reply->stamp_ms == 0 && !r->has_stamps) {
+    r->has_stamps =
+        r->has_stamps || reply->stamp_ms != 0 || reply->stamp_count != 0;
+    if (r->sessions && o->put && !r->has_stamps) {
         trial_unsolved("5c handle_put");
         cluster_fail(r->c, "the reply to a Put has no stamp");
     }
-    r->has_stamps = r->has_stamps || reply->stamp_ms != 0;
     o->stamp_ms = reply->stamp_ms;
     o->stamp_count = reply->stamp_count;
     if (o->put)

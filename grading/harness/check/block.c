@@ -301,38 +301,44 @@ static void add_story(struct screen *s, const struct block *b)
     fclose(file);
 }
 
-// Does the line "s1 s2: STATE" begin with a node that the check has asked, or
-// with the server of the failing call?
-static bool is_in_focus(const struct focus *focus, const char *line)
+// Returns the first of the lines "s1 s2: STATE" that names a node which the
+// focus has as `kind`, or NULL.
+static const char *find_state(const char *lines, const struct focus *focus,
+                              enum focus_kind kind)
 {
-    char *names = xasprintf("%.*s", (int)strcspn(line, ":"), line);
-    bool found = false;
-    for (char *rest = names; rest != NULL && !found;) {
-        const char *name = strsep(&rest, " ");
-        found = focus_find(focus, FOCUS_NODE, name) != NULL ||
-                focus_find(focus, FOCUS_SERVER, name) != NULL;
+    for (const char *line = lines; *line != '\0';
+         line = strchrnul(line, '\n')) {
+        line += *line == '\n';
+        char *names = xasprintf("%.*s", (int)strcspn(line, ":\n"), line);
+        bool found = false;
+        for (char *rest = names; rest != NULL && !found;)
+            found = focus_find(focus, kind, strsep(&rest, " ")) != NULL;
+        free(names);
+        if (found)
+            return line;
     }
-    free(names);
-    return found;
+    return NULL;
 }
 
-// After a wait, the nodes' states are what has happened instead.
+// After a wait, the nodes' states are what has happened instead. That of a node
+// which the check has asked ranks first, or else that of the failing call's
+// server.
 static void add_states(struct screen *s, const struct block *b, char *states)
 {
     struct focus focus;
     focus_load(&focus, b->folder);
+    const char *asked = find_state(states, &focus, FOCUS_NODE);
+    if (asked == NULL)
+        asked = find_state(states, &focus, FOCUS_SERVER);
     bool has_waited = b->trial->cause == CAUSE_WAIT;
     int first = has_waited ? SCREEN_NEEDED : SCREEN_CAUSE;
     int others =
         has_waited ? AFTER_CALLS + count_lines(states) : SCREEN_ROUTINE;
     for (char *line = strtok_r(states, "\n", &states); line != NULL;
          line = strtok_r(NULL, "\n", &states)) {
-        bool is_asked = is_in_focus(&focus, line);
-        add_text(s, is_asked ? first : others, NULL,
+        add_text(s, line == asked ? first : others, NULL,
                  xasprintf(" at end %s", line));
         others -= has_waited; // labs describe their helper services first
-        if (is_asked)
-            first = others;
     }
 }
 
@@ -504,8 +510,10 @@ static void add_rule(struct screen *s, const struct block *b)
         return;
     bool is_numbered = section != NULL && isdigit((unsigned char)section[0]);
     char *rule = rule_read(b->program, b->test->part, section);
+    char *cited = is_numbered ? cite(b, text, section, rule) : xstrdup(text);
     add_text(s, SCREEN_ALWAYS, label,
-             is_numbered ? cite(b, text, section, rule) : xstrdup(text));
+             xasprintf("%s%s", is_rule ? "" : "(not a diagnosis) ", cited));
+    free(cited);
     add_text(s, SCREEN_WHOLE, "", keep_rule(b, rule));
     free(rule);
 }

@@ -123,7 +123,7 @@ static size_t count_offsets(const uint32_t *offsets, size_t limit)
 // After a crash, the note's frames are followed by a 0 and a second list: the
 // functions that returned last. Keeps those that the student wrote, since the
 // list also has the inline functions of given headers.
-static void find_recent(struct source_stack *s, const char *program,
+void source_find_recent(struct source_stack *s, const char *program,
                         const struct stack_note *note)
 {
     size_t start = count_offsets(note->frames, STACK_FRAMES - 1) + 1;
@@ -156,7 +156,7 @@ void source_find(struct source_stack *s, const char *program,
     s->is_waiting =
         note->waits_for[0] != '\0' && strcmp(note->waits_for, STACK_SPINS) != 0;
     if (s->has_crashed && !s->is_students)
-        find_recent(s, program, note);
+        source_find_recent(s, program, note);
     // If a mutex is involved, also resolve the place where it was locked.
     if (!is_abandoned && note->signal != 0 && note->locked_at != 0)
         symbols_find(program, &note->locked_at, 1, &s->locked);

@@ -51,6 +51,11 @@ struct source_stack {
 void source_find(struct source_stack *s, const char *program,
                  const struct stack_note *note);
 
+// Adds the student's functions that returned last. source_find does so itself
+// after a crash in given code.
+void source_find_recent(struct source_stack *s, const char *program,
+                        const struct stack_note *note);
+
 // Chooses the marked frame, for a caller that has filled in the frames itself.
 void source_mark(struct source_stack *s);
 

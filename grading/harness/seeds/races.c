@@ -22,7 +22,6 @@
 //     provoke a deadlock. If they cannot, the cycle is only a warning.
 #include "grading/harness/seeds/races.h"
 
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -108,13 +107,17 @@ static void print_step(FILE *text, FILE *summary, const char *program,
                        const struct race_site *site, bool quotes)
 {
     // source_find turns the frames' offsets into files and lines.
-    // A broken invariant is shown like a failed assertion, whose report names
-    // the student's function that ran last.
-    struct stack_note note = {.signal =
-                                  site->action == RACE_UNLOCK ? SIGABRT : 0};
+    struct stack_note note = {.signal = 0};
     struct source_stack stack;
     memcpy(note.frames, site->frames, sizeof site->frames);
     source_find(&stack, program, &note);
+    // An unlock is only where an invariant was checked. So its line is not
+    // quoted, and the report names the functions that ran before it.
+    if (site->action == RACE_UNLOCK) {
+        source_find_recent(&stack, program, &note);
+        fputs("the state went wrong earlier; the check runs when ", text);
+        quotes = false;
+    }
 
     print_action(text, site);
     print_held_lock(text, program, site);

@@ -420,6 +420,21 @@ static void put_repetitions(FILE *out, const struct timeline *run,
         put_similar(out, run, p, series->last);
 }
 
+// Prints the age of a server's call that is still open when a wait fails. The
+// failure's message says how long a client has waited.
+static void put_age(FILE *out, const struct timeline *run,
+                    const struct printer *p, const struct series *series)
+{
+    if (!run->has_waited || call_is_by_client(run, series->last))
+        return;
+    for (const struct chain_link *link = run->links;
+         link < run->links + run->link_count; link++)
+        if (link->last == series->last && link->open_ns > 0)
+            fprintf(out, "; %s still waits after %.0f ms",
+                    print_node(p, link->last->source),
+                    (double)link->open_ns / 1e6);
+}
+
 // Prints "WHAT by FUNCTION", if the function that sent the item's message is
 // known.
 static void put_function(FILE *out, const char *what,
@@ -480,6 +495,7 @@ char *call_text_series(const struct timeline *run, const struct printer *p,
         fprintf(out, "; %s made no call meanwhile",
                 print_node(p, call->target));
     put_repetitions(out, run, p, series);
+    put_age(out, run, p, series);
     fclose(out);
     return text;
 }

@@ -103,6 +103,7 @@ struct chain_link {
     size_t count;      // the number of failed calls
     size_t unanswered; // how many of them got no reply
     bool changes;      // their requests differ
+    int64_t open_ns;   // the age of `last`, if it is still open; else 0
 };
 
 // Fills in the timeline's calls and series, and the items' links to each other.

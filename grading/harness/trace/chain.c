@@ -67,6 +67,9 @@ static struct chain_link link_of(const struct search *search,
                                  const struct stream *stream, int64_t since_ns)
 {
     struct chain_link link = {.last = stream->last};
+    if (stream->active_ns == search->streams.end_ns &&
+        streams_is_outstanding(&search->streams, link.last))
+        link.open_ns = stream->active_ns - call_sent_ns(search->run, link.last);
     // All calls of the run are in one array, so skip those of other streams.
     for (const struct call *call = stream->first;
          stream->failed > 0 && call <= stream->last; call++) {

@@ -68,7 +68,8 @@ START_TEST(a_rule_is_cited_only_for_its_own_checks)
 {
     // Each text begins with the failure's message, "no".
     static const char rule[] = "no\n  rule   Y. (section 2.2)\n";
-    static const char aim[] = "no\n  aim    X. (section 1.1)\n";
+    static const char aim[] =
+        "no\n  aim    (not a diagnosis) X. (section 1.1)\n";
     static const char neither[] = "no\n  again";
     const struct trial_rule declared = {"2.2", "Y."};
     const struct trial_rule undeclared = {"", ""};

@@ -623,8 +623,9 @@ START_TEST(block_tells_the_story)
     assert_said(&o, "  the cluster is not as it should be: n1 has answered to "
                     "a client though it was cut off from the\n  others\n"
                     "  at grading/harness/check/tests/unit_test.c:");
-    assert_said(&o, "  aim    No replica that is cut off from all others "
-                    "answers to a client. (section 3.2)\n");
+    assert_said(&o,
+                "  aim    (not a diagnosis) No replica that is cut off from "
+                "all others answers to a client.\n         (section 3.2)\n");
     assert_said(&o, "  locks  n1: mutex not acquired within 2 s\n"
                     "         n1: mutex locked by thread rpc worker\n");
     assert_said(&o, "  line 1\n  line 2\n");

@@ -34,7 +34,8 @@ START_TEST(lines_and_blocks_are_shown)
     assert_said(text, "plain  II   it fails ...........");
     assert_said(text, " FAILED ");
     assert_said(text, "what a test prints\n  two are not three\n");
-    assert_said(text, "aim    Two are three. (section 1.2)\n");
+    assert_said(text,
+                "aim    (not a diagnosis) Two are three. (section 1.2)\n");
     assert_said(text, "plain  III  not written ........");
     assert_said(text, " to do  ");
     assert_not_said(text, "not implemented"); // that is all there is to say

@@ -188,7 +188,8 @@ START_TEST(invariants_hold_when_the_lock_is_free)
 {
     expect("odd_at_unlock", FINDING_BROKEN_INVARIANT);
     assert_said(last_run.race_report, "the value is odd");
-    assert_said(last_run.race_report, "the thread 'second' releases the lock");
+    assert_said(last_run.race_report,
+                "the check runs when the thread 'second' releases the lock");
     assert_said(last_run.race_report, "(write_locked)");
     expect("odd_at_wait", FINDING_BROKEN_INVARIANT);
     assert_said(last_run.race_report, "(wait_while_odd)");

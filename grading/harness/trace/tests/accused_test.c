@@ -45,12 +45,11 @@ static void add_noise(struct fixture *f)
 
 // Returns the report on a terminal of one row, which the caller frees. Frees
 // the fixture.
-static char *screen_of(struct fixture *f)
+static char *screen_after(struct fixture *f, struct trial trial)
 {
     char *story = fixture_text(f, account_print);
     fixture_write("story", story);
     free(story);
-    struct trial trial = {.cause = CAUSE_CHECK, .message = (char[]){"wrong"}};
     const struct block report = {
         .suite = "s",
         .test = &(struct graded_test){.name = "t", .claim = "It is right."},
@@ -67,12 +66,35 @@ static char *screen_of(struct fixture *f)
     return text;
 }
 
+static char *screen_of(struct fixture *f)
+{
+    return screen_after(
+        f, (struct trial){.cause = CAUSE_CHECK, .message = (char[]){"wrong"}});
+}
+
+// The test has waited for s1, whose call to s2 stays open.
+START_TEST(a_wait_shows_its_node_and_the_open_call)
+{
+    struct fixture *f =
+        fixture_with_focus("node 0 0 s1\nwaited 0 0 \nserver 0 0 s2\n");
+    add_event_between(f, SERVER, TRACE_SEND, SERVER, BACKUP, 1, "x");
+    add_event_between(f, BACKUP, TRACE_RECEIVE, SERVER, BACKUP, 1, "x");
+    f->now_ns += 498000000;
+    add_action(f, "FAILED: late", FACT_FAILED, 0, 0);
+    char message[] = "late" BLOCK_STATES "\ns2: idle\ns1: syncing";
+    expect_parts(
+        screen_after(f,
+                     (struct trial){.cause = CAUSE_WAIT, .message = message}),
+        "no reply; s1 still waits after 500 ms\n   at end s1: syncing");
+}
+END_TEST
+
 START_TEST(an_operation_is_shown)
 {
     struct fixture *f = fixture_with_focus("operation 0 1004000000 c1\n");
     add_named_call(f, "KeyValue.Get", CLIENT, SERVER, get, "");
     add_noise(f);
-    expect_parts(screen_of(f), "wrong", "aim    It is right.",
+    expect_parts(screen_of(f), "wrong", "aim    (not a diagnosis) It is right.",
                  "c1 to s1: Get(\"k\")");
 }
 END_TEST
@@ -219,6 +241,8 @@ END_TEST
 int main(int argc, char **argv)
 {
     const struct unit_test tests[] = {
+        {"grading", "a wait shows its node and the open call",
+         a_wait_shows_its_node_and_the_open_call, 0},
         {"grading", "the accused operation is shown, after the aim",
          an_operation_is_shown, 0},
         {"grading", "the write that a wrong value lacks is shown",
