@@ -429,10 +429,10 @@ static void put_age(FILE *out, const struct timeline *run,
         return;
     for (const struct chain_link *link = run->links;
          link < run->links + run->link_count; link++)
-        if (link->last == series->last && link->open_ns > 0)
+        if (link->last == series->last && link->waiting_ns > 0)
             fprintf(out, "; %s still waits after %.0f ms",
                     print_node(p, link->last->source),
-                    (double)link->open_ns / 1e6);
+                    (double)link->waiting_ns / 1e6);
 }
 
 // Prints "WHAT by FUNCTION", if the function that sent the item's message is

@@ -100,10 +100,10 @@ struct chain_link {
     bool beside; // this is the previous link's request, sent to another node
     const struct call *first;
     const struct call *last;
-    size_t count;      // the number of failed calls
-    size_t unanswered; // how many of them got no reply
-    bool changes;      // their requests differ
-    int64_t open_ns;   // the age of `last`, if it is still open; else 0
+    size_t count;       // the number of failed calls
+    size_t unanswered;  // how many of them got no reply
+    bool changes;       // their requests differ
+    int64_t waiting_ns; // the age of `last` if its caller still waits, or 0
 };
 
 // Fills in the timeline's calls and series, and the items' links to each other.

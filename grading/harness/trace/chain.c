@@ -67,9 +67,6 @@ static struct chain_link link_of(const struct search *search,
                                  const struct stream *stream, int64_t since_ns)
 {
     struct chain_link link = {.last = stream->last};
-    if (stream->active_ns == search->streams.end_ns &&
-        streams_is_outstanding(&search->streams, link.last))
-        link.open_ns = stream->active_ns - call_sent_ns(search->run, link.last);
     // All calls of the run are in one array, so skip those of other streams.
     for (const struct call *call = stream->first;
          stream->failed > 0 && call <= stream->last; call++) {
@@ -114,6 +111,22 @@ static bool has_quorum(const struct search *search, const struct call *call)
                     streams_is_ok(&search->streams, other);
     }
     return 2 * accepted >= asked;
+}
+
+// Returns the age of the stream's last call if its caller still waits for it,
+// or else 0. The sender of a request to several servers may have moved on.
+static int64_t waiting_ns(const struct search *search,
+                          const struct stream *stream)
+{
+    const struct timeline *run = search->run;
+    if (stream->active_ns != search->streams.end_ns ||
+        !streams_is_outstanding(&search->streams, stream->last))
+        return 0;
+    for (const struct call *other = run->calls;
+         other < run->calls + run->call_count; other++)
+        if (other != stream->last && is_same_request(run, stream->last, other))
+            return 0;
+    return stream->active_ns - call_sent_ns(run, stream->last);
 }
 
 // Returns whether the stream's calls keep failing, or its last call is
@@ -207,6 +220,7 @@ static void add_links(struct search *search, struct stream *stream, int depth,
             link_of(search, other, is_awaited ? since_ns : 0);
         link.depth = depth;
         link.beside = beside;
+        link.waiting_ns = waiting_ns(search, other);
         run->links[run->link_count++] = link;
         other->used = beside = true;
     }
