@@ -11,12 +11,12 @@
 #include "common/rpc/rpc.h"
 #include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
+#include "common/runtime/form.h"
 #include "common/runtime/process.h"
 #include "lab3-paxos/engine.h"
 #include "lab3-paxos/guard/guard.h"
 #include "lab3-paxos/paxos.h"
 // STAFF BEGIN
-#include "common/runtime/form.h"
 #include "lab3-paxos/raft/raft_engine.h"
 // STAFF END
 #include "lab4-shardkv/clerk.h"
