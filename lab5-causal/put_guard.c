@@ -30,7 +30,7 @@ struct put_guard {
     struct ticker *ticker;
     atomic_bool is_current;    // the disk lacks no Put that a peer has
     atomic_bool has_counted;   // a Put since the start
-    atomic_bool has_uncounted; // a Put since the count was last raised
+    atomic_bool has_uncounted; // a Put or a catch-up since the last raise
 
     struct mutex lock; // guards the count and its two files
     uint64_t count;
@@ -181,8 +181,10 @@ static void count_later_puts(struct put_guard *g)
 static void tick(void *guard)
 {
     struct put_guard *g = guard;
-    if (!g->is_current && awaited_peer(g) == NULL && raise_count(g) == ERR_OK)
+    if (!g->is_current && awaited_peer(g) == NULL) {
         g->is_current = true;
+        g->has_uncounted = true;
+    }
     count_later_puts(g);
 }
 
