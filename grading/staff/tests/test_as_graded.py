@@ -151,7 +151,7 @@ def test_make_points_refuses_a_header_from_outside_the_handout(top):
         ("notes.txt", b"", False),
         (WC, None, True),
         ("lab1-mapreduce/tests/cluster_test.c", None, True),
-        ("lab1-mapreduce/tests/my_test.c", b"", True),
+        ("lab1-mapreduce/tests/my_test.c", b"", False),
         ("common/runtime/mine.c", b"", True),
         ("grading/make/flags.mk", b"", True),
     ],

@@ -113,6 +113,7 @@ class Grader:
         self.log = Path(disk.path).with_name("log")
         importlib.import_module("handout.labs")  # before the checkout's
         self.main = runpy.run_path(f"{setting.checkout}/grading/grade")["main"]
+        importlib.import_module("grading.commands.dispatch")  # once, for all forks
         self.processes = 0  # that the last command was seen to start
 
     def start(self, words):
