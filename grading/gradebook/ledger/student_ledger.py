@@ -5,7 +5,7 @@ out to be the student's, or withhold the student's grade. So all rosters, decisi
 uploads are read as usual. But test outcomes are read and scored only for a *circle* of
 people in each deadline:
 
-    the student, and whoever shares an attempt or a decision with someone in the circle
+    the student, and each person who shares an attempt or a decision with a member
     the circle of each later deadline, whose free late days may have been spent here
 
 A deadline is scored whole if the rest of the class can change what `explain` prints.
