@@ -88,11 +88,6 @@ void world_may_end(void)
     syscall(SYS_futex, &may_end, FUTEX_WAKE_PRIVATE, INT_MAX);
 }
 
-bool world_has_renamed(void)
-{
-    return false;
-}
-
 void world_note_answer(uint64_t hash)
 {
     (void)hash;

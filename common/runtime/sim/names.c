@@ -12,7 +12,6 @@
 #include "common/runtime/alloc.h"
 #include "common/runtime/random.h"
 #include "common/runtime/sim/heap.h"
-#include "common/runtime/sim/record.h"
 
 // Never freed.
 struct name {
@@ -125,7 +124,6 @@ static void note(void)
 {
     changes++;
     real_changes++;
-    sim_record()->renamed = true;
 }
 
 int rename(const char *from, const char *to)

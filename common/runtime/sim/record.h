@@ -35,7 +35,6 @@ struct sim_record {
     int64_t now_ns;
     size_t event_count; // of the plan
     size_t offer_count; // of a search; those beyond the limit are not kept
-    bool renamed;       // a file has got another name, or lost one
     size_t mark_count;
     char marks[RECORD_MARKS_MAX][RECORD_MARK_BYTES];
     char stuck[RECORD_STUCK_BYTES]; // why it lawfully stands still; "": it

@@ -63,14 +63,6 @@ void world_may_end(void)
 {
 }
 
-bool world_has_renamed(void)
-{
-    struct sim_record *r = sim_record();
-    bool renamed = r->renamed;
-    r->renamed = false;
-    return renamed;
-}
-
 static void offer(enum plan_kind kind, int64_t value)
 {
     if (value != 0)
