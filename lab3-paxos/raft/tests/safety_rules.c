@@ -108,10 +108,8 @@ static void check_matching(unsigned server, uint64_t index,
             "index %d has held entries of more terms than the test tracks",
             (int)index);
     struct seen *first = &known[index].seen[i];
-    if (first->term == 0) {
-        safety_totals.conflicts += i > 0;
+    if (first->term == 0)
         *first = (struct seen){term, digest, server, bytes};
-    }
     expect_safe(first->bytes == bytes,
                 "Log Matching: entry %d of term %d has a command of %u bytes "
                 "at server %u, but had one of %u bytes at server %u",

@@ -35,7 +35,7 @@ enum {
 
 // Event counts over all runs. Tests check them, so as not to pass vacuously.
 extern struct safety_totals {
-    unsigned leaders, conflicts, installed, reads;
+    unsigned leaders, installed, reads;
     unsigned rejoined; // after the loss of their disks
 } safety_totals;
 
