@@ -1,9 +1,8 @@
 """Disturbs gradings at random (standin/disturb.py): with signals to any child or to
 all, a full disk, a batch that never starts, and a second download.
 
-SEED and GRADINGS in the environment select the seeds. GRADER names another checkout,
-whose grader is tested instead. The tests with real builds run if REAL_GRADINGS says
-how many.
+SEED and GRADINGS in the environment select the seeds. The tests with real builds run
+if REAL_GRADINGS says how many.
 """
 import json
 import os
@@ -16,7 +15,6 @@ from grading.grader.intake.lab_releases import TOP, Lab
 from grading.grader.tests.standin import course
 from grading.support import suites, workbench
 
-CHECKOUT = os.environ.get("GRADER", TOP)
 TESTS = [
     course.Test("core", "unit", "a", weight=6),
     course.Test("nodes", "safe", "a", weight=2, repetitions=2),
@@ -38,7 +36,7 @@ KINDS = {
 def disturb(place, kinds, count, **setting):
     for kind, files in kinds.items():
         workbench.lay(files, f"{place}/submissions/{kind}")
-    setting |= {"checkout": CHECKOUT, "submissions": f"{place}/submissions"}
+    setting["submissions"] = f"{place}/submissions"
     (place / "setting.json").write_text(json.dumps(setting))
     namespace = ["unshare", "--mount"]
     if os.geteuid() != 0:
@@ -57,7 +55,7 @@ def disturb(place, kinds, count, **setting):
 
 @pytest.mark.slow
 def test_a_disturbed_grade_is_true_or_withheld(tmp_path):
-    course.write_course(tmp_path / "course", TESTS, CHECKOUT)
+    course.write_course(tmp_path / "course", TESTS)
     disturb(
         tmp_path,
         KINDS,
@@ -73,13 +71,13 @@ def test_a_disturbed_grade_is_true_or_withheld(tmp_path):
 @pytest.mark.long
 @pytest.mark.skipif("REAL_GRADINGS" not in os.environ, reason="it takes minutes")
 def test_a_grading_with_real_builds_survives_disturbances(tmp_path):
-    lab = Lab("1", CHECKOUT)
+    lab = Lab("1")
     uncompiled = {path: b"not C" for path in lab.solution}
     disturb(
         tmp_path,
         {"correct": lab.solution, "untouched": lab.owned, "uncompiled": uncompiled},
         os.environ["REAL_GRADINGS"],
-        course=CHECKOUT,
+        course=TOP,
         options=["--release", "checkout", "--parts", "II"],
         most=40,
         may_rebuild=False,

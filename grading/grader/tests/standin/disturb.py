@@ -4,9 +4,8 @@ undisturbed one or is withheld, and that resuming reaches the undisturbed one.
     disturb.py SETTING.json FIRST COUNT
 
 It prints a line for each seed that fails. It runs in a mount namespace of its own,
-for a disk that it can fill, and uses only the grader's commands, so the setting may
-name the grader of another release. Importing the grader once and forking it for
-each command saves most of the time.
+for a disk that it can fill. Importing the grader once and forking it for each command
+saves most of the time.
 """
 import contextlib
 import csv
@@ -25,6 +24,7 @@ import uuid
 from pathlib import Path
 from typing import NamedTuple
 
+GRADE = str(Path(__file__).parents[3] / "grade")
 STUDENTS = {"ann": "Ames", "bob": "Birch", "cy": "Cole"}
 ROSTER = "Student,ID,SIS User ID,SIS Login ID,Section,Lab 1 (7)\n"
 SIGNALS = signal.SIGTERM, signal.SIGKILL, signal.SIGINT, signal.SIGHUP
@@ -37,7 +37,6 @@ ONLY_BATCHES_EVERY = 5
 
 
 class Setting(NamedTuple):
-    checkout: str  # whose grader runs
     course: str  # the directory of the package handout
     submissions: str  # has a directory for each kind
     options: list[str]
@@ -111,8 +110,8 @@ class Grader:
     def __init__(self, setting, disk):
         self.setting, self.disk = setting, disk
         self.log = Path(disk.path).with_name("log")
-        importlib.import_module("handout.labs")  # before the checkout's
-        self.main = runpy.run_path(f"{setting.checkout}/grading/grade")["main"]
+        importlib.import_module("handout.labs")  # before this tree's
+        self.main = runpy.run_path(GRADE)["main"]
         importlib.import_module("grading.commands.dispatch")  # once, for all forks
         self.processes = 0  # that the last command was seen to start
 
