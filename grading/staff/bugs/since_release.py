@@ -9,12 +9,10 @@ import functools
 from grading.staff.bugs import matching, tables
 from grading.support import record, version
 
-FAILED = "?"  # what record.git returns then
-
 
 @functools.cache
 def released(commit: str, path: str) -> str:
-    """The file's text in that commit, or FAILED."""
+    """The file's text in that commit, or "?" if git cannot show it."""
     return str(record.git("show", f"{commit}:{path}"))
 
 

@@ -61,8 +61,6 @@ def demo() -> int:
         f"{PLACE}/demo",
         "--out",
         OUT,
-        "--release",  # or all earlier releases would be exported, to guess it
-        "checkout",
         "--memory",
         "none",
         "--search",

@@ -41,17 +41,13 @@ def run(log: Path, command: list[str], base: Path = TOP, may_fail: bool = False)
     return said
 
 
-def solved_handout(place: Path, lab: int, form: str = "", checkout: Path = TOP) -> Path:
+def solved_handout(place: Path, lab: int, form: str = "") -> Path:
     """Unpacks the archive that students get, and writes the solutions."""
     tree.choose(lab, form)
     base = place / f"lab{tree.name_of(lab)}"
-    run(
-        place / "handout.log",
-        ["make", "handout", f"LAB={tree.name_of(lab)}"],
-        checkout,
-    )
+    run(place / "handout.log", ["make", "handout", f"LAB={tree.name_of(lab)}"])
     workbench.remove(str(base))
-    shutil.unpack_archive(checkout / f"build/handout/{base.name}.tar.gz", place)
+    shutil.unpack_archive(TOP / f"build/handout/{base.name}.tar.gz", place)
     handout = tree.Handout(tree.Reference(), lab)
     workbench.lay(tree.solved_files(handout, tree.parts(lab)), str(base))
     return base
