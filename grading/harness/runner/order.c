@@ -144,7 +144,8 @@ bool order_awaits_more_basic(const struct run *run, const struct test *test)
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *other = run->tests[i];
         if (other->world != TEST_REAL_TIME && !other->about.alone &&
-            !test_has_ended(other) && order_compare_basic(other, test) < 0)
+            !test_has_ended(other) && !other->is_not_run &&
+            order_compare_basic(other, test) < 0)
             return true;
     }
     return false;
@@ -222,11 +223,12 @@ static bool may_start(const struct run *run, const struct test *test)
         return false;
     if (test->world != TEST_REAL_TIME && !run->keep)
         return true;
-    // On a terminal (holds_failures), test_jobs.c skips this test if its
-    // simulated form hangs. So the test waits while that form runs.
-    bool awaits_simulation =
-        run->holds_failures && test->simulated_form != NULL &&
-        test->simulated_form->started > test->simulated_form->ended;
+    // On a terminal (holds_failures), this test is left out if its simulated
+    // form stalls (skips.h). So it waits while that form runs.
+    const struct test *simulated = test->simulated_form;
+    bool awaits_simulation = run->holds_failures && simulated != NULL &&
+                             !simulated->is_not_run &&
+                             simulated->started > simulated->ended;
     return run->is_listed && !build_is_running(run) && !awaits_simulation;
 }
 

@@ -240,8 +240,7 @@ struct points points_of_part(const struct run *run, const char *part)
     const struct test *capping = NULL;
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
-        // `is_not_run` marks a test that was skipped, since the simulation has
-        // hung. Its points count toward the maximum.
+        // A test that was left out (skips.h) counts toward the maximum.
         bool counts = test->ended > 0 || test->is_not_run;
         if (!counts || !test_is_in_part(test, part))
             continue;

@@ -80,9 +80,9 @@ int points_of_test(const struct run *run, const struct test *test);
 // simulated form.
 bool points_are_lost(const struct test *test);
 
-// Adds up the points of the part's tests that have run. A test that was skipped
-// because its simulated form hung counts toward the maximum. A cap applies
-// only if the run covers all tests.
+// Adds up the points of the part's tests that have run. A test that was left
+// out (skips.h) counts toward the maximum. A cap applies only if the run covers
+// all tests.
 struct points points_of_part(const struct run *run, const char *part);
 
 // Returns whether any finding of this step could still lower the part's points.

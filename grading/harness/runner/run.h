@@ -9,7 +9,7 @@
 //
 //   main.c
 //   test_jobs.c, seed_jobs.c, grade.c, debug.c    what to run, in each mode
-//   checks.c                                      further runs of `make test`
+//   checks.c, skips.c                             more runs, and fewer
 //   gdb.c, saved.c, foreground.c                  one test, in the terminal
 //   early.c, show.c, sum.c, tally.c, receipt.c    what people see
 //   pool.c, judge.c, order.c, points.c            processes, verdicts, order
@@ -46,7 +46,7 @@ struct test {
     const struct test *simulated_form; // or NULL
     bool failed_last_time;
     double expected_s; // of a repetition, mostly from earlier runs; or 0
-    bool is_not_run;   // since the simulation has hung
+    bool is_not_run;   // skips.h has left it out
     int started;       // repetitions
     int ended;         // the same, or seeds
     int failed;

@@ -452,8 +452,7 @@ static bool has_doubted_failure(const struct run *run)
 static void print_details(const struct run *run)
 {
     if (run->not_run > 0)
-        printf("not run %d test%s in real time, as the simulation hung; "
-               "V=1 runs all\n",
+        printf("not run %d test%s that would stall too; V=1 runs all\n",
                run->not_run, run->not_run > 1 ? "s" : "");
     bool has_points = sum_parts(stdout, run, show_is_quiet());
     if (has_points)

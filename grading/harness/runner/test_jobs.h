@@ -19,8 +19,8 @@ void test_jobs_list(struct run *run, int parallel);
 // Runs all repetitions of all tests, the simplest first (order.h), and lists
 // further programs as the build finishes them. Tests that measure a limit, such
 // as a throughput, come last, and overlap only on an idle machine (idle.h). On
-// a terminal (run->holds_failures), a test is skipped if it has hung in the
-// simulation. Returns early after Ctrl-C, or if the build fails.
+// a terminal (run->holds_failures), some tests are left out after a failure
+// (skips.h). Returns early after Ctrl-C, or if the build fails.
 void test_jobs_run(struct run *run);
 
 // Returns a job that runs one repetition of a test with this seed. `time_scale`

@@ -270,45 +270,53 @@ START_TEST(the_last_screen_has_the_most_basic_failure)
 }
 END_TEST
 
-// On a terminal, the runner skips a real-time test whose simulated form has
-// hung. In part a, "script" hangs and the crash of "crowd" counts as a hang
-// too, so none of its real-time tests start. Part b has a crash but no hang, so
-// "nodes: later" runs.
-START_TEST(a_crash_in_a_hung_part_counts_as_a_hang)
-{
-    fake_lab_start("HANGS='nodes sim: script' "
-                   "CRASHES='nodes sim: crowd,nodes sim: later' "
-                   "\"$RUN\" " PROGRAMS);
-    terminal_expect_exit(1);
-    expect_started(CHEAP_A CHEAP_B "nodes: later\n");
-}
-END_TEST
-
 // A simulated test hangs in part a, and another fails in part b. The option -a
 // shows points, and -o writes a line of JSON for each test.
 //
-// On a terminal, the runner then skips "nodes: script" (5 points) and "program:
-// typed" (none), so part a gets 6 of 11. The failure in part b would cost the 5
-// points of "nodes: later". That would take the part below its cap of 75 %, so
-// the part gets the cap instead, 4.5 of 6.
+// On a terminal, the runner then leaves out "nodes: script" (S2 of skips.h),
+// "program: typed" and both forms of "crowd" (S3), so part a gets 1 of 11. The
+// failure in part b would cost the 5 points of "nodes: later". That would take
+// the part below its cap of 75 %, so the part gets the cap instead, 4.5 of 6.
 #define RUN_WITH_HANG                                                          \
     "HANGS='nodes sim: script' FAILS='nodes sim: later' \"$RUN\" -a -o "       \
     "rows " PROGRAMS
 
-START_TEST(a_terminal_skips_tests_that_hung_in_simulation)
+START_TEST(a_terminal_skips_tests_that_would_stall)
 {
     fake_lab_start(RUN_WITH_HANG);
-    terminal_await("\npoints  a 6 of 11, b 4.5 of 6 (capped); not final\r\n"
-                   "5 passed, 2 failed, 2 not run (V=1 shows all)\r\n");
+    terminal_await("\npoints  a 1 of 11, b 4.5 of 6 (capped); not final\r\n"
+                   "3 passed, 2 failed, 4 not run (V=1 shows all)\r\n");
     terminal_expect_exit(1);
-    expect_started(CHEAP_A CHEAP_B "nodes: crowd\nnodes: later\n");
+    expect_started("core: one\nnodes sim: script\n" CHEAP_B "nodes: later\n");
     const char *rows = fake_lab_await("rows", "\n");
-    ck_assert_int_eq(count_of(rows, "\"finding\": \"not_run\""), 2);
-    ck_assert_int_eq(count_of(rows, "\"verdict\": \"pass\""), 5);
+    ck_assert_int_eq(count_of(rows, "\"finding\": \"not_run\""), 4);
+    ck_assert_int_eq(count_of(rows, "\"verdict\": \"pass\""), 3);
 
     // In a pipe, nothing is skipped.
     fake_lab_expect(RUN_WITH_HANG, 1);
     fake_lab_await("output", "\n7 passed, 2 failed\n");
+}
+END_TEST
+
+// "nodes: script" is graded, and its own simulated form has passed.
+START_TEST(a_crash_counts_as_a_stall)
+{
+    fake_lab_start("CRASHES='nodes sim: crowd' \"$RUN\" " PROGRAMS);
+    terminal_expect_exit(1);
+    expect_started(CHEAP_A CHEAP_B "nodes: script\nnodes: later\n");
+}
+END_TEST
+
+// "nodes: script" would need the same function (S1).
+START_TEST(unwritten_code_is_not_tried_again_in_real_time)
+{
+    fake_lab_start("TO_DO='nodes sim: script' \"$RUN\" -a " PROGRAMS);
+    terminal_await("core_step (2 tests)");
+    terminal_await("6 of 11\r\n");
+    terminal_await("7 passed, 0 failed, 2 to do\r\n");
+    terminal_expect_exit(1);
+    expect_started(CHEAP_A CHEAP_B
+                   "program: typed\nnodes: crowd\nnodes: later\n");
 }
 END_TEST
 
@@ -394,10 +402,11 @@ int main(int argc, char **argv)
         {"runner",
          "a test that draws random numbers does not count as scripted",
          a_test_that_draws_is_not_scripted, 0},
-        {"runner", "only a terminal skips tests whose simulation has hung",
-         a_terminal_skips_tests_that_hung_in_simulation, 0},
-        {"runner", "a crash counts as a hang in a part that has hung",
-         a_crash_in_a_hung_part_counts_as_a_hang, 0},
+        {"runner", "only a terminal leaves out tests that would stall",
+         a_terminal_skips_tests_that_would_stall, 0},
+        {"runner", "a crash counts as a stall", a_crash_counts_as_a_stall, 0},
+        {"runner", "an unwritten function is not tried again in real time",
+         unwritten_code_is_not_tried_again_in_real_time, 0},
         {"runner", "a long command is folded between words",
          a_long_command_is_folded_between_words, 0},
         {"runner", "a hunt names its seed before it shrinks the run",

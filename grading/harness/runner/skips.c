@@ -1,0 +1,99 @@
+// skips.c - decides which tests `make test` leaves out, and records them.
+// skips.h has the rules S1 to S3.
+#include "grading/harness/runner/skips.h"
+
+#include <stdlib.h>
+
+#include "common/runtime/alloc.h"
+#include "grading/harness/runner/order.h"
+#include "grading/harness/runner/points.h"
+
+// Scripts can ask for a row of JSON for each result (check/row.h).
+static void write_row(struct run *run, const struct test *test)
+{
+    if (run->rows == NULL)
+        return;
+    struct row_end end = {
+        .repetition = 1,
+        .finding = FINDING_NOT_RUN,
+        .verdict = VERDICT_ERROR,
+        .cause = CAUSE_OTHER,
+        .seed = run->seed,
+        .scale = run->time_scale,
+        .machine_factor = run->machine_factor,
+        .message = "not run, since a more basic test has not passed",
+    };
+    char *row = row_make(test->about.about, &end);
+    fputs(row, run->rows);
+    free(row);
+}
+
+static void mark_not_run(struct run *run, struct test *test)
+{
+    if (test_is_graded(test))
+        points_charge(test, FINDING_NOT_RUN);
+    run->not_run++;
+}
+
+static void mark_to_do(struct run *run, struct test *test)
+{
+    test->to_do = xstrdup(test->simulated_form->to_do);
+    test->rank = test->about.rank;
+    test->ended = test->failed = test->about.repetitions;
+    points_charge(test, FINDING_UNWRITTEN);
+    run->failed++;
+}
+
+static bool has_stalled(const struct test *test)
+{
+    return test_has_failed(test) && (test->finding == FINDING_WAITED ||
+                                     test->finding == FINDING_ENDLESS_LOOP ||
+                                     test->finding == FINDING_CRASHED);
+}
+
+static bool is_slow(const struct test *test)
+{
+    if (test->world == TEST_REAL_TIME && !test_is_graded(test))
+        return true;
+    return test->world != TEST_UNIT && !rank_is_scripted(&test->about.rank);
+}
+
+// An entry with `found_in` is the result of an extra run, and not a test.
+static bool follows_stall(const struct run *run, const struct test *test)
+{
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct test *other = run->tests[i];
+        if (has_stalled(other) && other->found_in == NULL &&
+            test_is_in_part(other, test->about.part) &&
+            order_compare_basic(other, test) < 0)
+            return true;
+    }
+    return false;
+}
+
+static bool would_stall(const struct run *run, const struct test *test)
+{
+    const struct test *simulated = test->simulated_form;
+    if (simulated != NULL && (has_stalled(simulated) || simulated->is_not_run))
+        return true;                                  // S2
+    return is_slow(test) && follows_stall(run, test); // S3
+}
+
+bool skips_try(struct run *run, struct test *test)
+{
+    if (!run->holds_failures || test->started > 0)
+        return false;
+    const struct test *simulated = test->simulated_form;
+    if (simulated != NULL && simulated->finding == FINDING_UNWRITTEN) // S1
+        mark_to_do(run, test);
+    else if (would_stall(run, test))
+        mark_not_run(run, test);
+    else
+        return false;
+    test->is_not_run = true;
+    // With all repetitions started, order_next no longer returns the test.
+    test->started = test->about.repetitions;
+    run->tests_ended++;
+    write_row(run, test);
+    return true;
+}
