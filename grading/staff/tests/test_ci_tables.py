@@ -29,15 +29,15 @@ def test_ci_types_the_readmes_demo_and_test_on_a_bare_system():
     assert set(without_lab) == ON_A_BARE_SYSTEM
 
 
-def test_the_release_check_runs_the_readmes_valgrind_whole():
-    readme = Path("README.md").read_text()
-    lab = re.search(r"    make valgrind LAB=(\d)", readme)[1]
-    assert f"make valgrind LAB={lab} SEED=1" in [step.command for step in steps.SLOW]
+@pytest.mark.parametrize("target", ["valgrind", "coverage"])
+def test_the_release_check_runs_the_readmes_command_whole(target):
+    command = re.search(rf"make {target} LAB=\d", Path("README.md").read_text())[0]
+    assert f"{command} SEED=1" in [step.command for step in steps.SLOW]
 
 
 def test_each_slow_check_has_a_form_in_ci():
-    slow = {entry_point(step.command) for step in steps.SLOW + steps.EXPLORING}
-    assert slow - IN_CI == set()
+    slow = steps.SLOW + steps.THOROUGH + steps.EXPLORING
+    assert {entry_point(step.command) for step in slow} - IN_CI == set()
 
 
 def test_ci_runs_the_commands_that_the_manual_leaves_to_it():
