@@ -32,7 +32,7 @@ enum focus_kind {
     // The next four describe the whole run, and have no text.
     FOCUS_WAITED, // a wait has timed out
     FOCUS_END,    // events after `until_ns` do not matter
-    FOCUS_SHOWN,  // the user has asked to see the whole run
+    FOCUS_SHOWN,  // the user has asked to see the run
     FOCUS_PASSED, // the run has passed
     // The name that the failure's message gives the preceding operation: "A".
     FOCUS_LABEL,

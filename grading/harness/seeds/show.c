@@ -170,8 +170,8 @@ static bool add_states(const struct seeds *s, uint64_t seed,
 static bool write_page(const struct seeds *s, uint64_t seed,
                        const struct trial *trial, const char *folder)
 {
-    // The *focus* file says what matters in a run. FOCUS_SHOWN raises the
-    // page's limits on its rows and its size, so that it shows more of the run.
+    // The *focus* file says what matters in a run. FOCUS_SHOWN gives the page
+    // the data that its script needs to offer faults.
     struct focus focus = {.count = 0};
     focus_add(&focus, FOCUS_SHOWN, slice_text(""));
     if (trial->verdict == VERDICT_PASS)

@@ -278,7 +278,9 @@ static void put_lanes(const struct page *page, const struct view *v)
 void diagram_put(const struct page *page, int number, const struct view *v)
 {
     if (v->left_out > 0)
-        fprintf(page->out, "<p class=dim>%zu earlier events are left out</p>",
+        fprintf(page->out,
+                "<p class=dim>%zu earlier events are left out; <code>make "
+                "trace</code> with this run's T and SEED prints them</p>",
                 v->left_out);
     put_names(page, v);
     int width = diagram_width(v);

@@ -32,7 +32,6 @@
 enum {
     PANEL_WIDTH = 417, // the side panel (page.css) and a scroll bar, in pixels
     HALVINGS = 10, // the most attempts to bring the page within its size limit
-    SHOW_FACTOR = 10, // multiplies the row and byte limits for `make show`
 };
 
 // The first view has the items that seem relevant to the failure (rank.h). The
@@ -61,13 +60,6 @@ LINKED(page_css);
 LINKED(page_js);
 LINKED(states_js);
 LINKED(steer_js);
-
-// Returns a limit, which is higher if the user has asked to see the whole run.
-// `make show` records that request as FOCUS_SHOWN (check/focus.h).
-static size_t scaled(const struct page *page, size_t limit)
-{
-    return timeline_has(&page->run, FOCUS_SHOWN) ? SHOW_FACTOR * limit : limit;
-}
 
 static void put_view(const struct page *page, int number)
 {
@@ -232,7 +224,7 @@ static void choose_views(struct page *page, int halvings)
     for (int i = 0; i < VIEWS; i++) {
         view_release(&page->views[i]);
         view_init(&page->views[i], &page->run, (enum view_kind)i,
-                  (scaled(page, views[i].rows) >> halvings) + 1);
+                  (views[i].rows >> halvings) + 1);
         // Make each row as high as its wrapped text.
         diagram_fit(page, &page->views[i]);
     }
@@ -334,7 +326,7 @@ void page_write(FILE *out, const struct story *story, const char *dir,
     }
     char *text = NULL;
     size_t size = SIZE_MAX;
-    for (int i = 0; i < HALVINGS && size > scaled(&page, PAGE_BYTES); i++) {
+    for (int i = 0; i < HALVINGS && size > PAGE_BYTES; i++) {
         free(text);
         page.out = open_memstream(&text, &size);
         choose_views(&page, i);

@@ -7,7 +7,7 @@
 #include "grading/harness/trace/story.h"
 
 enum {
-    PAGE_BYTES = 5000000, // the size limit; `make show` may exceed it
+    PAGE_BYTES = 5000000, // the size limit
 };
 
 // Writes a self-contained page for `story`, which holds the nodes' recorded

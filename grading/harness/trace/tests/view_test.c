@@ -359,9 +359,10 @@ START_TEST(text_from_nodes_is_escaped)
 }
 END_TEST
 
+// The run has passed, and `make show` has asked for it. The limit is the same.
 START_TEST(a_huge_run_makes_a_small_page)
 {
-    struct fixture *f = fixture_new();
+    struct fixture *f = fixture_with_focus("shown 0 0 \npassed 0 0 \n");
     char long_text[TRACE_BYTES];
     memset(long_text, '<', sizeof long_text);
     // Each message differs, so none is a poll, and escaping makes it grow.
@@ -379,7 +380,7 @@ START_TEST(a_huge_run_makes_a_small_page)
     ck_assert_uint_le(strlen(page), PAGE_BYTES);
     // A browser can show the first view, and take keys, before it has the rest.
     ck_assert(strstr(page, "<script>\n") < strstr(page, "\"view v1\""));
-    expect_parts(page, "earlier events are left out");
+    expect_parts(page, "earlier events are left out", "make trace");
 }
 END_TEST
 
