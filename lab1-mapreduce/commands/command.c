@@ -1,4 +1,4 @@
-// command.c - the commands but `mr run`.
+// command.c - the commands master, worker, merge and status.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +13,6 @@
 #include "lab1-mapreduce/commands/options.h"
 #include "lab1-mapreduce/commands/prepare.h"
 #include "lab1-mapreduce/commands/program.h"
-#include "lab1-mapreduce/engine/sequential.h"
 #include "lab1-mapreduce/master.h"
 #include "lab1-mapreduce/worker.h"
 
@@ -121,19 +120,7 @@ int command_worker(const struct arguments *arguments)
     return signal == 0 ? 0 : EXIT_SIGNAL + signal;
 }
 
-// --- mr sequential, mr merge -----------------------------------------------
-
-int command_sequential(const struct arguments *arguments)
-{
-    const struct options *o = (const struct options *)arguments;
-    const struct mr_app *app;
-    char *why = prepare_app(o, &app);
-    if (why == NULL)
-        why = sequential_run_as_command(app, o->arg, o->beside.files,
-                                        o->beside.file_count,
-                                        (uint32_t)o->reduces, o->out);
-    return why == NULL ? 0 : complain(EXIT_USAGE, why);
-}
+// --- mr merge --------------------------------------------------------------
 
 int command_merge(const struct arguments *arguments)
 {

@@ -1,8 +1,11 @@
-// local.c - `mr local`: the tasks of a job, one after the other, right here.
+// local.c - `mr local` and `mr sequential`: a job's tasks, in this process.
 //
 // No master and no other process; else all is as in a job: the input is cut,
 // maps combine and leave files, reduces merge them. So an application can be
 // tried, tested and stepped through in a debugger before there is a master.
+//
+// `mr sequential` neither cuts the input nor combines. Its output depends on
+// map and reduce alone, so it shows what the other commands should write.
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -40,14 +43,18 @@ static char *do_tasks(const struct master_spec *spec)
     return why;
 }
 
-int command_local(const struct arguments *arguments)
+// Returns the exit status.
+static int run_here(const struct options *o, bool combines)
 {
-    const struct options *o = (const struct options *)arguments;
     struct prepared job;
     char *why = prepare(o, &job);
     if (why != NULL)
         return complain(EXIT_USAGE, why);
     output_drop_on_signal(&job.output, job.spec.reduces);
+    struct mr_app app = *job.spec.app;
+    if (!combines)
+        app.combine = NULL;
+    job.spec.app = &app;
 
     struct node *node = NULL; // only where a harness wants to see one
     int err = ERR_OK;
@@ -65,4 +72,16 @@ int command_local(const struct arguments *arguments)
     char *not_kept = prepared_end(&job, why == NULL);
     why = why != NULL ? why : not_kept;
     return why == NULL ? 0 : complain(status, why);
+}
+
+int command_local(const struct arguments *arguments)
+{
+    return run_here((const struct options *)arguments, true);
+}
+
+int command_sequential(const struct arguments *arguments)
+{
+    struct options o = *(const struct options *)arguments;
+    o.split = UINT64_MAX;
+    return run_here(&o, false);
 }

@@ -25,7 +25,8 @@ static char *no_such_app(const char *name)
     return why;
 }
 
-char *prepare_app(const struct options *o, const struct mr_app **app)
+// Finds *app and checks its argument. Returns NULL, or an error text (owned).
+static char *prepare_app(const struct options *o, const struct mr_app **app)
 {
     *app = app_find(o->app);
     if (*app == NULL)

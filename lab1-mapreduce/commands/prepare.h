@@ -25,7 +25,4 @@ char *prepare(const struct options *o, struct prepared *out);
 // If an input file has changed, the output is removed despite `keep`.
 char *prepared_end(struct prepared *p, bool keep);
 
-// Finds *app and checks its argument. Returns NULL, or an error text (owned).
-char *prepare_app(const struct options *o, const struct mr_app **app);
-
 #endif

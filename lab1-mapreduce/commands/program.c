@@ -17,7 +17,7 @@ static const struct program_command commands[] = {
     {"local", "Runs a job in one process, one task after the other.",
      " app arg reduces split out cluster name ", " app out ", "FILE...",
      command_local},
-    {"sequential", "Runs a job in one process, simply: the same output.",
+    {"sequential", "Runs a job as one map task, without a combiner.",
      " app arg reduces out ", " app out ", "FILE...", command_sequential},
     {"merge", "Prints the parts of an output in the order of their keys.", " ",
      " ", "DIR", command_merge},

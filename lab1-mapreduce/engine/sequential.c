@@ -183,14 +183,12 @@ static char *write_part(const struct mr_app *app, const struct pair_list *list,
 }
 
 static char *write_all(const struct mr_app *app, const struct pair_list *list,
-                       const char *path, bool handles_signals)
+                       const char *path)
 {
     struct output out;
     char *why = output_make(path, &out);
     if (why != NULL)
         return why;
-    if (handles_signals)
-        output_drop_on_signal(&out, list->reduces);
     size_t at = 0;
     for (uint32_t i = 0; i < list->reduces && why == NULL; i++)
         why = write_part(app, list, i, &at, &out);
@@ -200,9 +198,9 @@ static char *write_all(const struct mr_app *app, const struct pair_list *list,
     return why;
 }
 
-static char *run(const struct mr_app *app, const char *arg,
-                 const char *const *files, size_t count, uint32_t reduces,
-                 const char *out, bool handles_signals)
+char *sequential_run(const struct mr_app *app, const char *arg,
+                     const char *const *files, size_t count, uint32_t reduces,
+                     const char *out)
 {
     struct pair_list list = {.emitter.emit = add_pair, .reduces = reduces};
     pool_init(&list.pool);
@@ -210,22 +208,8 @@ static char *run(const struct mr_app *app, const char *arg,
     if (why == NULL && list.count > 0)
         qsort(list.all, list.count, sizeof list.all[0], pair_order);
     if (why == NULL)
-        why = write_all(app, &list, out, handles_signals);
+        why = write_all(app, &list, out);
     free(list.all);
     pool_release(&list.pool);
     return why;
-}
-
-char *sequential_run(const struct mr_app *app, const char *arg,
-                     const char *const *files, size_t count, uint32_t reduces,
-                     const char *out)
-{
-    return run(app, arg, files, count, reduces, out, false);
-}
-
-char *sequential_run_as_command(const struct mr_app *app, const char *arg,
-                                const char *const *files, size_t count,
-                                uint32_t reduces, const char *out)
-{
-    return run(app, arg, files, count, reduces, out, true);
 }

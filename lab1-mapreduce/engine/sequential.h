@@ -1,4 +1,4 @@
-// sequential.h - MapReduce without any of the difficulties: the oracle.
+// sequential.h - MapReduce without any of the difficulties: the tests' oracle.
 //
 // One loop in one process, all pairs in memory, no combiner. What a job
 // writes must be the same, byte for byte.
@@ -15,10 +15,5 @@
 char *sequential_run(const struct mr_app *app, const char *arg,
                      const char *const *files, size_t count, uint32_t reduces,
                      const char *out);
-
-// The same, but a signal also leaves OUT as it was (output_drop_on_signal).
-char *sequential_run_as_command(const struct mr_app *app, const char *arg,
-                                const char *const *files, size_t count,
-                                uint32_t reduces, const char *out);
 
 #endif

@@ -427,13 +427,13 @@ END_TEST
 
 // Runs a job whose files cannot grow large. What the student's code prints goes
 // through a pipe, and so does not fill the file stderr before the complaint.
-static void expect_no_room(const char *command, int status)
+static void expect_no_room(const char *command)
 {
     char *script = xasprintf(
         "exit $({ { (ulimit -f 100 && mr %s --app wc --out a f0) 2>&1\n"
         "  echo $? >&3; } | grep -a 'mr: \\|not implemented' >&2; } 3>&1)",
         command);
-    ck_assert_int_eq(shell_run(script), status);
+    ck_assert_int_eq(shell_run(script), FAILED);
     shell_expect_complaint("cannot write ");
     free(script);
 }
@@ -442,10 +442,10 @@ START_TEST(full_disk_is_reported)
 {
     shell_begin("mr");
     ck_assert_int_eq(shell_run("seq 100000 | tr 0-9 a-j >f0"), 0);
-    expect_no_room("run", FAILED);
+    expect_no_room("run");
     shell_expect_complaint("a/_temporary/");
-    expect_no_room("local", FAILED);
-    expect_no_room("sequential", USAGE);
+    expect_no_room("local");
+    expect_no_room("sequential");
     expect_names("f0 ");
 }
 END_TEST
