@@ -3,8 +3,10 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "common/kv/store.h"
 #include "common/rpc/misuse.h"
 #include "common/rpc/node.h"
+#include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/log.h"
 #include "common/runtime/random.h"
@@ -128,9 +130,36 @@ void kv_number(struct session *s, Kv__Operation *op)
     op->sequence = once ? ++s->sequence : 0;
 }
 
+static bool sends_oversized;
+
+void kv_send_oversized(void)
+{
+    sends_oversized = true;
+}
+
+// Returns whether the key or value exceeds its limit, and logs that if so.
+static bool exceeds(const char *what, size_t bytes, size_t limit)
+{
+    if (bytes > limit)
+        log_warn("clerk", "refused: the %s exceeds the limit of %zu bytes",
+                 what, limit);
+    return bytes > limit;
+}
+
+static Kv__Answer *too_large(void)
+{
+    Kv__Answer *answer = xmalloc(sizeof *answer);
+    kv__answer__init(answer);
+    answer->status = KV__STATUS__TOO_LARGE;
+    return answer;
+}
+
 Kv__Answer *kv_call(struct caller *c, const char *to, const Kv__Operation *op,
                     int64_t deadline_ms, bool *ran)
 {
+    if (!sends_oversized && (exceeds("key", op->key.len, STORE_KEY_MAX) ||
+                             exceeds("value", op->value.len, STORE_VALUE_MAX)))
+        return too_large();
     struct rpc_method method = kv_method(op->kind);
     Kv__Answer *answer =
         (Kv__Answer *)caller_call(c, to, &method, &op->base, deadline_ms, ran);

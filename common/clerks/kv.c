@@ -72,6 +72,7 @@ int kv_clerks_main(const char *folder, const char *names,
 {
     const struct home home = {kind, arg};
     const struct clerks_kind clerks = {start_driven, stop_driven};
+    kv_send_oversized();
     return clerks_main(folder, names, &clerks, &home);
 }
 

@@ -6,8 +6,11 @@
 #include "common/clerks/probe.h"
 #include "common/clerks/witness.h"
 #include "common/kv/service.h"
+#include "common/kv/store.h"
 #include "common/rpc/node.h"
 #include "common/rpc/server.h"
+#include "common/rpc/transport.h"
+#include "common/runtime/alloc.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/cond.h"
 #include "common/runtime/err.h"
@@ -246,6 +249,39 @@ START_TEST(a_server_may_answer_with_packed_bytes)
 }
 END_TEST
 
+// Puts a key and a value of these sizes. Returns the answer's status.
+static Kv__Status put_sized(struct world *w, size_t key, size_t value)
+{
+    uint8_t *bytes = xcalloc(1, key + value);
+    Kv__Operation op = KV__OPERATION__INIT;
+    op.kind = KV__KIND__PUT;
+    op.key = (ProtobufCBinaryData){key, bytes};
+    op.value = (ProtobufCBinaryData){value, bytes};
+    kv_number(&w->session, &op);
+    Kv__Answer *answer =
+        kv_call(&w->caller, "bob", &op, clock_now_ms() + LONG_MS, NULL);
+    ck_assert_ptr_nonnull(answer);
+    Kv__Status status = answer->status;
+    kv__answer__free_unpacked(answer, NULL);
+    free(bytes);
+    return status;
+}
+
+START_TEST(an_oversized_operation_is_refused_without_a_call)
+{
+    const Kv__Status refused = KV__STATUS__TOO_LARGE;
+    struct world w;
+    begin(&w);
+    ck_assert_int_eq(put_sized(&w, 1, RPC_FRAME_MAX), refused);
+    ck_assert_int_eq(put_sized(&w, 1, STORE_VALUE_MAX + 1), refused);
+    ck_assert_int_eq(put_sized(&w, STORE_KEY_MAX + 1, 1), refused);
+    ck_assert_int_eq(asked(&w).count, 0);
+    put_sized(&w, STORE_KEY_MAX, STORE_VALUE_MAX);
+    ck_assert_int_eq(asked(&w).count, 1);
+    end(&w);
+}
+END_TEST
+
 START_TEST(slow_round_trips_stretch_the_tick)
 {
     enum { SLOW_MS = 3 * TICK_MS };
@@ -337,6 +373,8 @@ int main(int argc, char **argv)
          a_session_that_was_used_is_closed, 0},
         {"clerks", "a server may answer with packed bytes",
          a_server_may_answer_with_packed_bytes, 0},
+        {"clerks", "an oversized operation is refused without a call",
+         an_oversized_operation_is_refused_without_a_call, 0},
         {"clerks", "slow round trips stretch the tick",
          slow_round_trips_stretch_the_tick, 0},
         {"clerks", "a probe finds the server that is up",
