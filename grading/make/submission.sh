@@ -8,7 +8,23 @@
 # the grader would not build it, or would build another program than the student has
 # tested; 2, this is not a handout, the lab has nothing to write, or this machine cannot
 # write or check the archive.
+#
+# The build stays in BUILD/debug-submission, so that the next run compiles only what was
+# edited. It is reused only after a run that came to a verdict, and only with the same
+# handout, compiler and names of files: make cannot see all effects of a change to these.
 set -eu
+kept=${BUILD:-build}/debug-submission
+
+keep_build() {
+    [ ! -f "$scratch/basis" ] || cp "$scratch/basis" "$kept" || true
+}
+
+# Copies those files of $unpacked into TREE that differ there. They get today's date.
+update_tree() { # TREE
+    (cd "$unpacked" && find . -type f -exec sha256sum {} +) |
+        (cd "$1" && LC_ALL=C sha256sum -c --quiet 2>/dev/null) | sed -n 's/: FAILED.*$//p' |
+        tar -cf - -C "$unpacked" -T - | tar -xmf - -C "$1" 2>/dev/null
+}
 
 refuse() {
     printf '%s\n' "$1" >&2
@@ -16,11 +32,13 @@ refuse() {
 }
 
 fail() { # WHY
+    keep_build
     printf '%s\n' "$shown would get NO POINTS: $1." >&2
     exit 1
 }
 
 untested() { # WHY
+    keep_build
     printf '%s\n' "$shown is NOT THE PROGRAM THAT YOU HAVE TESTED: $1. \
 \`make points\` shows what it would earn." >&2
     exit 1
@@ -124,7 +142,7 @@ while read -r path; do
     fi
 done <"$scratch/list"
 
-tree=$scratch/lab$lab
+unpacked=$scratch/lab$lab
 full="there is no room in ${scratch%/*} (set TMPDIR to another directory)"
 gzip -t <grading/make/originals.bin ||
     unchecked "copy grading/make/originals.bin from the handout"
@@ -134,6 +152,22 @@ tar -xmzf "$archive" -C "$scratch" || unchecked "$full"
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD VARIANT WERROR WITHOUT SIM T
 unset CPPFLAGS CFLAGS LDFLAGS
 if command -v gcc >/dev/null; then unset CC; fi
+
+tree=$kept/lab$lab
+full="there is no room in ${kept%/*} or in ${scratch%/*}"
+mkdir -p "$kept" || unchecked "$full"
+exec 8>>"$kept.lock"
+# Where flock does not work, its status is not 1.
+flock -n 8 2>/dev/null || [ $? != 1 ] ||
+    { echo 'waiting for another make submission in this directory' && flock 8; }
+{
+    cksum MANIFEST grading/make/originals.bin
+    sort "$scratch/list"
+    ${CC:-gcc} --version || true
+} >"$scratch/basis" 2>&1
+cmp -s "$scratch/basis" "$kept/basis" || rm -rf "$kept"
+rm -f "$kept/basis"
+{ mkdir -p "$tree" && update_tree "$tree"; } || unchecked "$full"
 if ! LC_ALL=C grading/make/quietly \
     'building it as the grader will, on top of the original handout' \
     make -s -C "$tree" graded "LAB=$lab" V=1 2>"$scratch/said"; then
@@ -180,12 +214,12 @@ fi
 # With -s, V=1 hides the lines of progress.
 # shellcheck disable=SC2016 # for the inner shell
 grading/make/quietly 'building it for the simulation' \
-    sh -c 'make -s -C "$1" warnings "LAB=$2" V=1 >"$1.warnings"' sh "$tree" "$lab" \
-    2>/dev/null ||
+    sh -c 'make -s -C "$1" warnings "LAB=$2" V=1 >"$3"' sh "$tree" "$lab" \
+    "$scratch/warnings" 2>/dev/null ||
     unchecked "it builds, but not for the simulation; \`make test SIM=1\` says why"
 
-fingerprint() {
-    make -s -C "$tree" fingerprint V=1 2>/dev/null
+fingerprint() { # TREE
+    make -s -C "$1" fingerprint V=1 2>/dev/null
 }
 
 # An edit of a provided file matters if it changes the program. Earlier labs are `owned`:
@@ -194,14 +228,19 @@ awk 'NR == FNR { if ($1 == "locked") locked[$3]; next } $1 == "local" && $2 in l
     print $2 }' MANIFEST "$scratch/sorted" >"$scratch/edited"
 if [ -s "$scratch/edited" ]; then
     echo 'building it with your changes to provided files, to compare'
-    as_graded=$(fingerprint) || unchecked "it builds, but cannot be compared"
-    xargs cp --parents -t "$tree" <"$scratch/edited" || unchecked "$full"
-    [ "$(fingerprint)" = "$as_graded" ] || untested "it lacks your changes to provided \
+    as_graded=$(fingerprint "$tree") || unchecked "it builds, but cannot be compared"
+    as_tested=$kept/as-tested
+    [ -d "$as_tested" ] || cp -a "$tree" "$as_tested" || unchecked "$full"
+    xargs cp --parents -t "$unpacked" <"$scratch/edited" || unchecked "$full"
+    update_tree "$as_tested" || unchecked "$full"
+    [ "$(fingerprint "$as_tested")" = "$as_graded" ] ||
+        untested "it lacks your changes to provided \
 files ($(xargs <"$scratch/edited")). Move them into your own files, or undo them: \
 docs/learn/points.md says how"
 fi
 
-warnings=$(cat "$tree.warnings")
+keep_build
+warnings=$(cat "$scratch/warnings")
 if [ -n "$warnings" ]; then
     printf '%s\n' "$warnings"
     echo "$shown builds, but that costs points: a part is capped if its code \

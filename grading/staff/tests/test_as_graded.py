@@ -73,6 +73,39 @@ def test_an_edit_that_changes_the_program_is_not_handed_in(top):
     assert "lacks your changes to provided files (lab1-mapreduce/main.c)" in said
 
 
+@pytest.mark.long
+def test_a_second_submission_builds_only_what_has_changed(top):
+    def submit():
+        """Returns the verdict, and the names of the files that were built."""
+        built = top.glob("build/**/build/debug/**/*")
+        before = {path: path.stat().st_mtime_ns for path in built}
+        said = make(top, "submission")[1]
+        return said, {
+            path.name
+            for path in top.glob("build/**/build/debug/**/*")
+            if path.suffix in (".o", ".so", ".a") or path.parent.name == "bin"
+            if before.get(path) != path.stat().st_mtime_ns
+        }
+
+    header = top / "lab1-mapreduce/mine.h"
+    header.write_text("")
+    include(top, "mine.h")
+    put_into_header(top, b"// An edit that the grader can do without.\n")
+    said, built = submit()
+    assert "hand it in" in said and {"app_wc.o", "job.o", "mr"} <= built
+    said, built = submit()
+    assert "hand it in" in said and not built
+
+    header.write_text("#error my mistake\n")
+    os.utime(header, (0, 0))
+    assert "my mistake" in submit()[0]
+    header.write_text("")
+    said, built = submit()
+    assert "hand it in" in said and "app_wc.o" in built and "job.o" not in built
+    header.unlink()
+    assert "NO POINTS: it does not build" in submit()[0]
+
+
 def test_a_renamed_file_is_not_handed_in(top):
     (top / WC).rename(top / "lab1-mapreduce/wc.c")
     succeeds, said = make(top, "submission")
