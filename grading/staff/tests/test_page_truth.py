@@ -22,9 +22,9 @@ RUNS = [
     ("2", "lab2 load sim: anything happens"),
     ("3", "lab3 kv sim: two of five servers crash"),
     ("3-raft", "lab3 raft sim: the leader crashes"),
-    ("4", "lab4 load sim: servers crash under load"),
+    ("4", "a shard moves between Appends"),
     ("4", "lab4 txn sim: a retry gets the decision after a crash"),
-    ("5", "lab5 random sim: three servers converge"),
+    ("5", "lab5 sim: power fails during Puts"),
 ]
 ROW = 32
 

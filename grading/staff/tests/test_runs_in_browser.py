@@ -306,9 +306,9 @@ def test_html_in_states_is_escaped(browser, out):
     assert not browser.find_elements("tag name", "img")
 
 
-def test_ten_thousand_events_stay_usable(browser):
+def test_the_page_of_a_long_run_stays_usable(browser):
     browser.get(show(4, "txn sim: transfers while servers crash").as_uri())
-    assert browser.execute_script("return rows().flatMap(itemsOf).length") >= 10000
+    assert "earlier events are left out" in text_of(browser, ".v1")
     browser.execute_cdp_cmd("Performance.enable", {"timeDomain": "threadTicks"})
     browser.find_element("tag name", "body").send_keys("n" * 5)
     assert browser.execute_script("return itemOf(rows()[5]) === selected")
