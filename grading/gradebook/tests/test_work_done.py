@@ -2,6 +2,7 @@
 truth/afresh.py compares their outputs with fresh ones in random terms."""
 import json
 import os
+import shutil
 import subprocess
 import sys
 import zipfile
@@ -235,3 +236,23 @@ def test_a_command_loads_no_grader(out, words, unneeded):
     done = subprocess.run([*command, "--out", out], capture_output=True, text=True)
     assert done.returncode == 0 and "grading.commands.usage" in done.stderr
     assert [name for name in unneeded if name in done.stderr] == []
+
+
+@pytest.mark.parametrize("build", ["own", "another user's", "none"])
+def test_bytecode_is_kept_only_in_the_users_own_build(tmp_path, monkeypatch, build):
+    for path in [*Path(TOP).iterdir(), *Path(TOP, "grading").iterdir()]:
+        link = tmp_path / path.relative_to(TOP)
+        if path.name not in ("build", "grading", "grade", "__pycache__"):
+            link.parent.mkdir(exist_ok=True)
+            link.symlink_to(path)
+    grade = shutil.copy(f"{TOP}/grading/grade", tmp_path / "grading")
+    if build != "none":
+        (tmp_path / "build").mkdir()
+    if build == "another user's":
+        if os.geteuid() != 0:
+            pytest.skip("only root can give a directory away")
+        os.chown(tmp_path / "build", 1, 1)
+    monkeypatch.delenv("PYTHONDONTWRITEBYTECODE", raising=False)
+    subprocess.run([sys.executable, grade, "--help"], check=True, capture_output=True)
+    assert any(tmp_path.glob("build/python/**/usage.*.pyc")) == (build == "own")
+    assert not (tmp_path / "grading/__pycache__").exists()
