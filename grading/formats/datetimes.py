@@ -44,7 +44,7 @@ TIMES = (
     r"",
 )
 FORMS = [
-    re.compile(rf"[^\d#]*{date}(?!\d)[^\d#]*?{time}(?!\d)(?P<zone>.*)")
+    rf"[^\d#]*{date}(?!\d)[^\d#]*?{time}(?!\d)(?P<zone>.*)"
     for date, time in itertools.product(DATES, TIMES)
 ]
 YEARLESS = re.compile(r"(\D*[^\W\d] +\d\d?)((?: +(?:at|by) .*)?)")
@@ -232,7 +232,7 @@ def moment(
         text = "{}-{}-{} {}:{}:{} UTC".format(*stamp.groups())
     text = simple(text)
     for form in FORMS:
-        match = form.fullmatch(text)
+        match = re.fullmatch(form, text)
         if match is None:
             continue
         found = {k: v for k, v in match.groupdict().items() if v}
@@ -256,7 +256,7 @@ def due_date(
     """Parses a date that a person has typed; without a time, it means 23:59. Unlike
     moment(), it skips no unknown word, such as AoE."""
     for full in f"{text} 23:59", text:
-        matches = (form.fullmatch(simple(full)) for form in FORMS)
+        matches = (re.fullmatch(form, simple(full)) for form in FORMS)
         match = next(
             (one for one in matches if one and "hour" in one.groupdict()), None
         )

@@ -73,7 +73,7 @@ def feedback_lines(book: Book, result: Result, score: Score) -> list[str]:
             + outcomes.points_of_maximum(score.parts[part], maximum)
             for part, maximum in score.part_maximums.items()
         ]
-    failed = failed_test_names(check_findings.observe(result, score).result)
+    failed = failed_test_names(check_findings.without_findings(result))
     if failed:
         listing = first(failed, FAILED_TESTS_MAX)  # such as "a, b and 3 more"
         lines.append(f"not passed: {listing}")

@@ -89,7 +89,8 @@ class Attribution:
 
     def _author_matcher(self) -> AuthorMatcher:
         """Returns a matcher that knows every team that a roster has ever shown."""
-        current_rows = PeopleIndex(list(self.people.rows.values()))
+        rows = self.people.rows.values()
+        current_rows = PeopleIndex([row for row in rows if row.team])
         return AuthorMatcher(
             index=self.people.index,
             team_indexes=[*self.people.index_by_teams.values(), current_rows],

@@ -200,8 +200,7 @@ def may_be_at_finding_cap(result: Result, score: Score, part: str) -> bool:
 def is_race_in_twin(run: Run) -> bool:
     """Returns whether a failed test's simulated form, which was run to confirm that
     failure, has passed but for a finding of the race check."""
-    is_race = run.get("finding") in findings.OF_RACE_CHECK
-    return is_race and run["attempt"] == "twin"
+    return run.get("attempt") == "twin" and run.get("finding") in findings.OF_RACE_CHECK
 
 
 def with_races(result: Result) -> Result:
@@ -231,10 +230,13 @@ def races_in_twins(result: Result) -> list[CheckFailure]:
 def failures_to_show(result: Result, score: Score) -> list[CheckFailure]:
     """Returns the failures with a price, and then the others, except those that the
     tests already show."""
+    failures = result.check_failures + races_in_twins(result)
+    if not failures:
+        return []
     commands = {run.get("again") for run in result.runs if not is_race_in_twin(run)}
     lacks_code = any(run["verdict"] == "unsolved" for run in result.runs)
     priced, free = [], []
-    for failure in result.check_failures + races_in_twins(result):
+    for failure in failures:
         is_missing_code = lacks_code and failure.finding in STUBS
         is_run_of_test = bool(failure.again) and failure.again in commands
         if cap_of(failure, result, score) < NO_CAP:
@@ -264,15 +266,17 @@ def findings_of(result: Result, score: Score) -> list[Finding]:
 def without_findings(result: Result) -> Result:
     """Returns the result without the runs that its findings show."""
     kept = [index for index, run in enumerate(result.runs) if not is_race_in_twin(run)]
+    if result.check_failures:
+        result = dataclasses.replace(result, check_failures=[])
     if len(kept) == len(result.runs):
-        return dataclasses.replace(result, check_failures=[])
+        return result
     new_index: dict[int | None, int] = {old: new for new, old in enumerate(kept)}
     outcomes = {
         title: dataclasses.replace(outcome, run=new_index.get(outcome.run))
         for title, outcome in result.outcomes.items()
     }
     runs = [result.runs[index] for index in kept]
-    return dataclasses.replace(result, outcomes=outcomes, runs=runs, check_failures=[])
+    return dataclasses.replace(result, outcomes=outcomes, runs=runs)
 
 
 def observe(result: Result, score: Score) -> Observed:

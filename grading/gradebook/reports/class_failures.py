@@ -50,11 +50,11 @@ def labels_of(results: list[Result]) -> dict[str, str]:
 def pass_rates(results: list[Result]) -> list[PassRate]:
     """Returns the pass rate of each test, in the order of the assignment."""
     labels = labels_of(results)
-    places = {
-        test.title: outcomes.place_of(result, test)
-        for result in results
-        for test in outcomes.in_order(result)
-    }
+    places: dict[str, str] = {}
+    for result in results:
+        new_tests = [test for test in result.tests if test.title not in places]
+        for test in outcomes.in_order(result, new_tests):
+            places[test.title] = outcomes.place_of(result, test)
     counts = collections.Counter(
         (title, outcome.word)
         for result in results

@@ -190,7 +190,7 @@ def notes_of(book: Book, grade: Grade, scored: ScoredResult | None) -> list[str]
     ]
     # The teammates are named here, so the score's own note on them is left out.
     notes = notes_without_copies(result, dataclasses.replace(score, partners=[]))
-    if stopped := where_stopped(check_findings.observe(result, score).result):
+    if stopped := where_stopped(check_findings.without_findings(result)):
         notes = [stopped, *notes]
     return team_note(book, grade, teammates) + notes
 

@@ -18,7 +18,7 @@ import enum
 import itertools
 import re
 import textwrap
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from grading.gradebook.reports import compiler_errors, missing_code
 from grading.gradebook.reports.check_findings import Finding, Observed
@@ -70,9 +70,9 @@ def state_of(result: Result, test: Test) -> State:
     return state
 
 
-def in_order(result: Result) -> list[Test]:
-    """Sorts the tests as the assignment does: by part and step, and within a step in
-    the order of the rules. Of numbered rules, section 2.9 comes before 2.10."""
+def in_order(result: Result, tests: Iterable[Test]) -> list[Test]:
+    """Sorts some of a result's tests as the assignment does: by part and step, and then
+    in the order of the rules. Of numbered rules, section 2.9 comes before 2.10."""
     parts = [*result.parts, *(test.part for test in result.tests)]
     rules = sorted(result.steps, key=lambda section: result.steps[section])
     positions = {section: position for position, section in enumerate(rules)}
@@ -86,7 +86,7 @@ def in_order(result: Result) -> list[Test]:
         step = result.step_of(test)
         return parts.index(test.part), not step, step
 
-    return sorted(result.tests, key=lambda test: (by_step(test), by_rule(test)))
+    return sorted(tests, key=lambda test: (by_step(test), by_rule(test)))
 
 
 def has_output(result: Result, test: Test) -> bool:
@@ -98,7 +98,7 @@ def has_output(result: Result, test: Test) -> bool:
 
 def failures_to_explain(result: Result) -> list[Test]:
     """Returns the tests whose output is shown, in the order of the work."""
-    tests = [test for test in in_order(result) if has_output(result, test)]
+    tests = in_order(result, (one for one in result.tests if has_output(result, one)))
     parts = [test.part for test in tests]
     return sorted(
         tests, key=lambda test: (parts.index(test.part), result.place_in_work(test))
@@ -126,11 +126,8 @@ def failed_runs(result: Result, test: Test) -> list[Run]:
 
 def flaky_tests(result: Result) -> list[Test]:
     """Returns the tests that keep their points although a run has failed."""
-    return [
-        test
-        for test in in_order(result)
-        if state_of(result, test) is State.PASSED and failed_runs(result, test)
-    ]
+    passed = [test for test in result.tests if state_of(result, test) is State.PASSED]
+    return in_order(result, (test for test in passed if failed_runs(result, test)))
 
 
 def has_free_failures(observed: Observed) -> bool:
@@ -446,7 +443,8 @@ def all_tests_section(observed: Observed, applied: AppliedOverrides) -> Iterator
     result, score, _ = observed
     if result.tests:
         yield '<h2 id="tests">All tests</h2>'
-    for part, group in itertools.groupby(in_order(result), lambda test: test.part):
+    ordered = in_order(result, result.tests)
+    for part, group in itertools.groupby(ordered, lambda test: test.part):
         tests = list(group)
         yield (
             f'<h3><span class="n dim">points</span>Part {escaped(part)}: '

@@ -118,7 +118,7 @@ def reasons_in_tests(
     """Yields the points that tests have lost, grouped by cause, and each override of a
     test."""
     by_state: dict[State, list[Test]] = {state: [] for state in CAUSES}
-    for test in outcomes.in_order(result):
+    for test in outcomes.in_order(result, result.tests):
         if test.title not in applied.tests and score.tests[test.title] != test.points:
             by_state[outcomes.state_of(result, test)].append(test)
     for state, tests in by_state.items():

@@ -82,9 +82,7 @@ def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
         results = points_beneath.UNRECORDED if may_have_work else ""
         return Facts(due=due, results=results)
     attempts = [rated.attempt for rated in grade.attempts]
-    results = ""
-    if points_beneath.is_tested(grade):
-        results = points_beneath.checksum_of(grade.counted.attempt.result)
+    is_tested = points_beneath.is_tested(grade)
     return Facts(
         attempts=tuple(attempt.label for attempt in attempts),
         marked_late=tuple(
@@ -96,7 +94,7 @@ def current_facts(grade: Grade, lateness: LatenessEntries) -> Facts:
         due=due,
         days=grade.counted.days_late,
         test_points=test_points_of(grade, lateness.deadline),
-        results=results,
+        results=points_beneath.checksum_of(grade) if is_tested else "",
     )
 
 

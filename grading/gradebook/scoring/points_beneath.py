@@ -19,7 +19,6 @@ from collections.abc import Iterable
 
 from grading.gradebook.scoring import adjustments, overrides, points
 from grading.gradebook.scoring.grades import DeadlineInputs, Decision, Facts, Grade
-from grading.results.results import Result
 
 UNKNOWN = "unknown"  # the points of a test that is not judged
 UNRECORDED = "unrecorded"  # the results that a row was written for are lost
@@ -33,10 +32,14 @@ def is_tested(grade: Grade) -> bool:
     return result.rejected is None and bool(result.tests)
 
 
-def checksum_of(result: Result) -> str:
-    """Returns a short text that changes if any test or part earns other points."""
-    score = points.score(result)
-    earned = [*score.tests.values(), *score.parts.values()]
+def checksum_of(grade: Grade) -> str:
+    """Returns a short text that changes if any test or part earns other points, apart
+    from overrides."""
+    assert grade.result is not None and grade.score is not None
+    is_overridden = grade.applied.tests or grade.applied.parts
+    score = points.score(grade.result) if is_overridden else grade.score
+    parts = [part for part in score.parts if part not in score.manual_items]
+    earned = [*score.tests.values(), *(score.parts[part] for part in parts)]
     text = " ".join(points.format_number(amount, UNKNOWN) for amount in earned)
     return f"{zlib.crc32(text.encode()):08x}"
 
