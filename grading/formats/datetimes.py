@@ -9,6 +9,7 @@ file may show the order (`day_first`).
 dateutil and dateparser silently misread some of the forms in
 tests/test_datetimes.py, and late penalties depend on them.
 """
+import contextlib
 import datetime
 import functools
 import itertools
@@ -89,6 +90,9 @@ def zones() -> dict[str, str]:
 
 def zone_of(name: str) -> zoneinfo.ZoneInfo:
     """Looks up a zone name such as Europe/Berlin, ignoring case."""
+    if name[:1].isupper():  # unlike right/UTC and the other files that are not zones
+        with contextlib.suppress(KeyError, ValueError, OSError):
+            return zoneinfo.ZoneInfo(name)  # zones() opens each zone's file
     if not zones():
         raise Fatal(
             "this machine has no time zone data: install the package "
@@ -127,7 +131,7 @@ def named(name: str, year: int, zone: datetime.tzinfo | None) -> datetime.tzinfo
         return datetime.timezone(
             datetime.timedelta(hours=ABBREVIATIONS[name]), name.upper()
         )
-    return zone_of(name) if name in zones() else None
+    return zone_of(name) if name[:1].isalpha() and name in zones() else None
 
 
 def written(

@@ -107,6 +107,7 @@ def spellings(name: str) -> set[str]:
     return rotations | {" ".join(sorted(words))}
 
 
+@functools.cache
 def is_hidden(name: str) -> bool:
     """Whether it is Moodle's word for an anonymous student, with or without the number.
     File names lack the "/" of "Teilnehmer/in"."""

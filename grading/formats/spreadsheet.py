@@ -4,6 +4,7 @@ Excel alone saves CSV in four ways: UTF-8 with a byte order mark, UTF-16 with
 tabs, the Windows code page, and semicolons where the decimal sign is a comma.
 All four are accepted. For other files, the error says how to save them.
 """
+import contextlib
 import csv
 import functools
 import io
@@ -53,23 +54,32 @@ def mention(remark: str) -> None:
         print(clean(remark), file=sys.stderr)
 
 
+def text_and_encoding(data: bytes) -> tuple[str, str]:
+    """Both are empty if no encoding fits."""
+    encodings = UNMARKED_UTF_16.get(data[:2].find(0), ENCODINGS)
+    if encodings is ENCODINGS:
+        with contextlib.suppress(UnicodeDecodeError):  # the library is far slower
+            return data.decode("utf_8_sig"), "utf_8"
+    matches = charset_normalizer.from_bytes(
+        data, cp_isolation=encodings, threshold=math.inf, preemptive_behaviour=False
+    )
+    match = min(matches, key=lambda each: encodings.index(each.encoding), default=None)
+    return ("", "") if match is None else (str(match), match.encoding)
+
+
 @functools.lru_cache(maxsize=64)  # a command reads most files several times
 def text_and_remark(path: str, data: bytes, advice: str) -> tuple[str, str]:
     if data.startswith(WORKBOOKS):
         kind = "a CSV file" if advice == SAVE_AS else "text"
         raise Fatal(f"{path} is a workbook or a zip file, not {kind}: {advice}")
-    encodings = UNMARKED_UTF_16.get(data[:2].find(0), ENCODINGS)
-    matches = charset_normalizer.from_bytes(
-        data, cp_isolation=encodings, threshold=math.inf, preemptive_behaviour=False
-    )
-    match = min(matches, key=lambda each: encodings.index(each.encoding), default=None)
-    if match is None or CONTROL.search(str(match)):
+    text, encoding = text_and_encoding(data)
+    if not encoding or CONTROL.search(text):
         raise Fatal(
             f"{path} is truncated, or is not text in UTF-8, UTF-16 or Windows-1252: "
             f"{advice}"
         )
-    text = str(match).replace("\r\n", "\n").replace("\r", "\n")
-    if match.encoding != "cp1252":
+    text = text.replace("\r\n", "\n").replace("\r", "\n")
+    if encoding != "cp1252":
         return text, ""
     refuse_mixture(path, data, advice)
     return text, (

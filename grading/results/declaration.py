@@ -89,8 +89,8 @@ def conversions_of(declared: type) -> list[tuple[str, Reader]]:
 def read_fields(declared: type, row: dict[str, Any]) -> dict[str, Any]:
     """Converts the JSON of some fields of a dataclass. A field that a later release has
     added is ignored."""
-    readers = readers_of(declared)
-    fields = {name: value for name, value in row.items() if name in readers}
+    # Unlike JSON's strings, the declared names are quick to match as keywords.
+    fields = {name: row[name] for name in readers_of(declared) if name in row}
     for name, reader in conversions_of(declared):
         if name in fields:
             fields[name] = reader(fields[name])

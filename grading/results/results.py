@@ -222,6 +222,12 @@ class Result(Intake):
     # run instead.
     check_failures: list[CheckFailure] = dataclasses.field(default_factory=list)
 
+    def __copy__(self) -> "Result":
+        """Spares copy.copy() its detour through pickling, for each attempt."""
+        other = object.__new__(Result)
+        other.__dict__ = vars(self).copy()
+        return other
+
     def citation(self, section: str) -> str:
         """Returns a phrase that leads a student to this section of the assignment."""
         title = self.sections.get(section)

@@ -106,7 +106,7 @@ def test_an_older_zone_name_needs_its_package(monkeypatch, has_legacy):
     names = {"America/New_York", *(["US/Eastern"] if has_legacy else [])}
     monkeypatch.setattr(zoneinfo, "available_timezones", lambda: names)
     monkeypatch.setattr(datetimes, "zones", datetimes.zones.__wrapped__)
-    why = error_of(datetimes.zone_of, "US/Pacific")
+    why = error_of(datetimes.zone_of, "US/Atlantis")
     assert "unknown time zone" in why and ("tzdata-legacy" in why) != has_legacy
 
 
