@@ -45,7 +45,7 @@ enum {
     // A failed test whose repetitions together took longer than this, times the
     // time scale, could take minutes with sanitizers. It is checked only if the
     // student picks it by name, with `make test T=...`.
-    SLOW_FAILURE_MS = 10000,
+    SLOW_FAILURE_MS = 5000,
 };
 
 // --- The sanitizers' settings ------------------------------------------------

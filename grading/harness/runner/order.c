@@ -136,16 +136,20 @@ const struct test *order_next_step(const struct run *run)
     return find_most_basic(run, true);
 }
 
-// Returns whether a more basic test has yet to end. Real-time tests do not
-// count, since they are slow. Nor do those that need the machine to themselves
+// Returns whether the test has yet to end. Real-time tests do not count, since
+// they are slow. Nor do those that need the machine to themselves
 // (about.alone), since they start last.
+static bool is_awaited(const struct test *test)
+{
+    return test->world != TEST_REAL_TIME && !test->about.alone &&
+           !test_has_ended(test) && !test->is_not_run;
+}
+
 bool order_awaits_more_basic(const struct run *run, const struct test *test)
 {
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *other = run->tests[i];
-        if (other->world != TEST_REAL_TIME && !other->about.alone &&
-            !test_has_ended(other) && !other->is_not_run &&
-            order_compare_basic(other, test) < 0)
+        if (is_awaited(other) && order_compare_basic(other, test) < 0)
             return true;
     }
     return false;
@@ -157,9 +161,8 @@ bool order_awaits_scripted(const struct run *run, const struct test *failure)
         return false;
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *other = run->tests[i];
-        if (other->world <= failure->world && other->world != TEST_REAL_TIME &&
-            !other->about.alone && !test_has_ended(other) && other != failure &&
-            rank_is_scripted(&other->about.rank) &&
+        if (is_awaited(other) && other->world <= failure->world &&
+            other != failure && rank_is_scripted(&other->about.rank) &&
             order_by_part(other->about.part, failure->about.part) <= 0)
             return true;
     }

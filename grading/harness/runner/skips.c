@@ -1,10 +1,11 @@
 // skips.c - decides which tests `make test` leaves out, and records them.
-// skips.h has the rules S1 to S3.
+// skips.h has the rules S1 to S4.
 #include "grading/harness/runner/skips.h"
 
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
+#include "common/runtime/clock.h"
 #include "grading/harness/runner/order.h"
 #include "grading/harness/runner/points.h"
 
@@ -21,11 +22,20 @@ static void write_row(struct run *run, const struct test *test)
         .seed = run->seed,
         .scale = run->time_scale,
         .machine_factor = run->machine_factor,
-        .message = "not run, since a more basic test has not passed",
+        .message = "not run, since another test has shown that it would wait",
     };
     char *row = row_make(test->about.about, &end);
     fputs(row, run->rows);
     free(row);
+}
+
+static void leave_out(struct run *run, struct test *test)
+{
+    test->is_not_run = true;
+    // With all repetitions started, order_next no longer returns the test.
+    test->started = test->about.repetitions;
+    run->tests_ended++;
+    write_row(run, test);
 }
 
 static void mark_not_run(struct run *run, struct test *test)
@@ -33,6 +43,7 @@ static void mark_not_run(struct run *run, struct test *test)
     if (test_is_graded(test))
         points_charge(test, FINDING_NOT_RUN);
     run->not_run++;
+    leave_out(run, test);
 }
 
 static void mark_to_do(struct run *run, struct test *test)
@@ -42,6 +53,7 @@ static void mark_to_do(struct run *run, struct test *test)
     test->ended = test->failed = test->about.repetitions;
     points_charge(test, FINDING_UNWRITTEN);
     run->failed++;
+    leave_out(run, test);
 }
 
 static bool has_stalled(const struct test *test)
@@ -88,12 +100,32 @@ bool skips_try(struct run *run, struct test *test)
         mark_to_do(run, test);
     else if (would_stall(run, test))
         mark_not_run(run, test);
-    else
-        return false;
-    test->is_not_run = true;
-    // With all repetitions started, order_next no longer returns the test.
-    test->started = test->about.repetitions;
-    run->tests_ended++;
-    write_row(run, test);
-    return true;
+    return test->is_not_run;
+}
+
+// Returns whether the job has run as long as a test of its program that has
+// exceeded its limit.
+static bool is_blocked_too(const struct run *run, const struct job *job)
+{
+    int64_t running_ms = clock_now_ms() - job->start_ms;
+    for (size_t i = 0; i < run->test_count; i++) {
+        const struct test *other = run->tests[i];
+        if (other->finding == FINDING_UNFINISHED && test_has_failed(other) &&
+            other->program == job->program && other->took_ms <= running_ms)
+            return true;
+    }
+    return false;
+}
+
+void skips_stop_blocked(struct run *run)
+{
+    for (size_t i = 0; i < run->job_count && run->holds_failures; i++) {
+        struct job *job = run->jobs[i];
+        struct test *test = job->test;
+        if (test == NULL || test->world != TEST_UNIT || test->ended > 0 ||
+            test->is_not_run || !is_blocked_too(run, job))
+            continue;
+        mark_not_run(run, test); // S4
+        process_terminate(job->process);
+    }
 }

@@ -13,15 +13,24 @@
 //   S3. A more basic test of its part has stalled (order.h), and the test is
 //       slow: it runs nodes without a script, or in real time without points.
 //
-// After S2 and S3, the test's points are unknown, not lost. `make points` and
+// Unit tests start together, so they would all wait at the same time:
+//
+//   S4. If a unit test exceeds its time limit, each test of the same program is
+//       stopped once it has run as long.
+//
+// After S2 to S4, the test's points are unknown, not lost. `make points` and
 // the grader do not use this module.
 #ifndef GRADING_RUNNER_SKIPS_H
 #define GRADING_RUNNER_SKIPS_H
 
 #include "grading/harness/runner/run.h"
 
-// Call it before a test's job is made. If one of the rules applies, it records
+// Call it before a test's job is made. If one of S1 to S3 applies, it records
 // the test's end, and returns true.
 bool skips_try(struct run *run, struct test *test);
+
+// Applies S4 to the running jobs. The caller ignores the result of a job whose
+// test has `is_not_run` set.
+void skips_stop_blocked(struct run *run);
 
 #endif

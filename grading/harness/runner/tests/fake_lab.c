@@ -72,6 +72,8 @@ static void run_fake_test(void *name)
         trial_note_chance();
     if (is_listed_in("HANGS", title))
         trial_declare(FINDING_WAITED);
+    if (is_listed_in("EXPIRES", title))
+        trial_declare(FINDING_UNFINISHED);
     if (is_listed_in("CRASHES", title))
         abort();
     if (is_listed_in("MISUSES", title))

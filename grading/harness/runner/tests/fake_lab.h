@@ -17,6 +17,7 @@
 //   FAILS    fails an assertion    MISUSES  reports a memory error
 //   HANGS    reports a timeout     LEAKS    reports a leak
 //   CRASHES  aborts                TO_DO    reaches an unwritten function
+//   EXPIRES  reports that it has exceeded its time limit
 //   HELD     waits for fake_lab_release_held, and then goes on
 //
 // RACES lists the names, without suite, of the simulated tests that have a data

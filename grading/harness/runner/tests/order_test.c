@@ -320,6 +320,17 @@ START_TEST(unwritten_code_is_not_tried_again_in_real_time)
 }
 END_TEST
 
+// "core: one" is never released (S4).
+START_TEST(a_blocked_unit_test_is_stopped_after_another)
+{
+    fake_lab_start("EXPIRES='core: two' HELD='core: one' "
+                   "\"$RUN\" -j 2 ./core_test");
+    terminal_await("the mistake in core: two");
+    terminal_await("0 passed, 1 failed, 1 not run");
+    terminal_expect_exit(1);
+}
+END_TEST
+
 START_TEST(a_long_command_is_folded_between_words)
 {
     fake_lab_start("FAILS='nodes: script' UNIT_COMMAND='make test "
@@ -407,6 +418,8 @@ int main(int argc, char **argv)
         {"runner", "a crash counts as a stall", a_crash_counts_as_a_stall, 0},
         {"runner", "an unwritten function is not tried again in real time",
          unwritten_code_is_not_tried_again_in_real_time, 0},
+        {"runner", "a blocked unit test is stopped after another has expired",
+         a_blocked_unit_test_is_stopped_after_another, 0},
         {"runner", "a long command is folded between words",
          a_long_command_is_folded_between_words, 0},
         {"runner", "a hunt names its seed before it shrinks the run",
