@@ -59,13 +59,15 @@ static void mark_to_do(struct run *run, struct test *test)
 static bool has_stalled(const struct test *test)
 {
     return test_has_failed(test) && (test->finding == FINDING_WAITED ||
+                                     test->finding == FINDING_UNFINISHED ||
                                      test->finding == FINDING_ENDLESS_LOOP ||
                                      test->finding == FINDING_CRASHED);
 }
 
 static bool is_slow(const struct test *test)
 {
-    if (test->world == TEST_REAL_TIME && !test_is_graded(test))
+    if (test->about.alone ||
+        (test->world == TEST_REAL_TIME && !test_is_graded(test)))
         return true;
     return test->world != TEST_UNIT && !rank_is_scripted(&test->about.rank);
 }

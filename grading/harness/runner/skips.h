@@ -11,7 +11,8 @@
 //       at an unwritten function. The test is then to do as well.
 //   S2. That form has stalled, or was left out.
 //   S3. A more basic test of its part has stalled (order.h), and the test is
-//       slow: it runs nodes without a script, or in real time without points.
+//       slow: it runs nodes without a script, runs in real time without points,
+//       or measures a limit, for which it needs the machine to itself.
 //
 // Unit tests start together, so they would all wait at the same time:
 //

@@ -155,6 +155,8 @@ int fake_lab_main(int argc, char **argv)
                   .published_seeds = is_generated ? 100 : 0),
         FAKE_TEST("a", "script", .points = points),
     };
+    if (setting("LATER_IS_LIMIT") != NULL)
+        cluster[0].kind = GRADED_LIMIT;
     if (setting("SCRIPT_NAME") != NULL)
         cluster[2].name = setting("SCRIPT_NAME");
     // The name of the link decides which program this process plays. The

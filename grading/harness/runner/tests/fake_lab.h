@@ -23,7 +23,8 @@
 // RACES lists the names, without suite, of the simulated tests that have a data
 // race under the seed RACE_SEED, which is 1 by default. LATER_IS_LONG=1 and
 // CROWD_IS_GENERATED=1 declare these two tests as long, and as having generated
-// faults. SCRIPT_NAME gives the test "script" another name.
+// faults. LATER_IS_LIMIT=1 makes "later" a test of a limit. SCRIPT_NAME gives
+// the test "script" another name.
 #ifndef GRADING_RUNNER_TESTS_FAKE_LAB_H
 #define GRADING_RUNNER_TESTS_FAKE_LAB_H
 

@@ -320,6 +320,15 @@ START_TEST(unwritten_code_is_not_tried_again_in_real_time)
 }
 END_TEST
 
+// Both forms of "later" would run last, one at a time (S3).
+START_TEST(no_limit_is_measured_after_a_stall)
+{
+    fake_lab_start("LATER_IS_LIMIT=1 EXPIRES='core: two' \"$RUN\" " PROGRAMS);
+    terminal_expect_exit(1);
+    assert_not_said(fake_lab_await("started", "\n"), "nodes: later");
+}
+END_TEST
+
 // "core: one" is never released (S4).
 START_TEST(a_blocked_unit_test_is_stopped_after_another)
 {
@@ -418,6 +427,8 @@ int main(int argc, char **argv)
         {"runner", "a crash counts as a stall", a_crash_counts_as_a_stall, 0},
         {"runner", "an unwritten function is not tried again in real time",
          unwritten_code_is_not_tried_again_in_real_time, 0},
+        {"runner", "no limit is measured after a stall",
+         no_limit_is_measured_after_a_stall, 0},
         {"runner", "a blocked unit test is stopped after another has expired",
          a_blocked_unit_test_is_stopped_after_another, 0},
         {"runner", "a long command is folded between words",
