@@ -32,7 +32,7 @@ from grading.commands.term import (
 from grading.commands.term.editions import Edition
 from grading.gradebook.settings.term_settings import Term
 from grading.grader.intake.lab_releases import word_in
-from grading.support import disk_space, suites, terminal, version
+from grading.support import disk_space, generated, suites, terminal, version, workbench
 from grading.support.errors import Fatal
 from grading.support.text import clean
 from handout import leaks, tree
@@ -42,14 +42,38 @@ from handout.manual.markdown import Files
 HOOK_MODULES = ("markdown_it", "pygments")  # imported by handout/manual/hooks.py
 
 
+def run_content(
+    sources: str, labs: str, texts: Files, *arguments: str
+) -> tuple[Files, dict[str, object]]:
+    """Runs handout/manual/content.py in a copy of these sources. The other release
+    returns its Secrets as a dictionary of attributes."""
+    command = ["-c", Path(content.__file__).read_text("utf-8"), *arguments]
+    with publish.run_in_copy(sources, texts, command, LAB=labs) as build:
+        files, fields = pickle.loads((build / content.PRODUCT).read_bytes())
+    return files, fields
+
+
+def gallery_of(term: Term, sources: str, labs: str) -> Files:
+    """Drawing the gallery builds the labs, which takes far longer than the rest of the
+    site. Nothing else in the term changes its pages, so they are cached."""
+
+    def draw(target: str) -> None:
+        files, _ = run_content(sources, labs, {}, "gallery")
+        workbench.lay(files, target)
+
+    name = f"gallery-{labs}-of-{Path(sources).name}"
+    kept = Path(workbench.kept(course_sources.tree_cache(term), name, draw))
+    return {path: (kept / path).read_bytes() for path in generated.files_in(kept)}
+
+
 def content_of(
     term: Term, published: list[Edition], texts: Files
 ) -> tuple[Files, leaks.Secrets]:
     """Returns the site's files for the published labs, and the text of the solutions,
     which must not appear on any page.
 
-    Runs handout/manual/content.py in the newest sources of any edition. `texts` are the
-    term's assignments, which replace the course's.
+    They come from the newest sources of any edition. `texts` are the term's
+    assignments, which replace the course's.
     """
     secrets = leaks.Secrets([], [])
     if not published:
@@ -57,16 +81,11 @@ def content_of(
     newest = max(
         published, key=lambda each: (version.order_of(each.version), each.date)
     )
-    with publish.run_in_copy(
-        course_sources.source_tree(term, newest.course),
-        texts,
-        ["-c", Path(content.__file__).read_text("utf-8")],
-        LAB=",".join(edition.name for edition in published),
-    ) as build:
-        files, fields = pickle.loads((build / content.PRODUCT).read_bytes())
-    # The other release returns its Secrets as a dictionary of attributes.
+    sources = course_sources.source_tree(term, newest.course)
+    labs = ",".join(edition.name for edition in published)
+    files, fields = run_content(sources, labs, texts)
     vars(secrets).update(fields)
-    return files, secrets
+    return files | gallery_of(term, sources, labs), secrets
 
 
 def without_lost_anchors(page: str, files: Files) -> bytes:

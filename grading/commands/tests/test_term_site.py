@@ -70,6 +70,23 @@ def test_handouts_with_solutions_are_not_published(term, earlier):
     assert ("is not on the site" in said) == (earlier != "linked")
 
 
+def test_the_gallery_is_drawn_once_for_each_release_and_set_of_labs(
+    tmp_path, monkeypatch
+):
+    pages = {"gallery/a.html": b"a run"}
+    draw = mock.Mock(return_value=(pages, {}))
+    monkeypatch.setattr(website, "run_content", draw)
+    monkeypatch.setattr(website.course_sources, "tree_cache", lambda _: str(tmp_path))
+    for sources, labs, drawings in [
+        ("old", "2", 1),
+        ("old", "2", 1),
+        ("old", "2,3", 2),
+        ("new", "2,3", 3),
+    ]:
+        assert website.gallery_of(None, sources, labs) == pages
+        assert draw.call_count == drawings
+
+
 def test_a_damaged_handout_is_refused(term):
     hand_out(term)
     (term.top / ARCHIVE).write_bytes(a_handout()[:40])
