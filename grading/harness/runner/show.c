@@ -451,9 +451,6 @@ static bool has_doubted_failure(const struct run *run)
 
 static void print_details(const struct run *run)
 {
-    if (run->not_run > 0)
-        printf("not run %d test%s that would stall too; V=1 runs all\n",
-               run->not_run, run->not_run > 1 ? "s" : "");
     bool has_points = sum_parts(stdout, run, show_is_quiet());
     if (has_points)
         printf("not checked: %s%s%s%spublished seeds%s; `make points` grades "
@@ -487,7 +484,9 @@ static void print_count(const struct run *run)
     if (to_do > 0)
         printf(", %d to do", to_do);
     if (run->not_run > 0)
-        printf(", %d not run", run->not_run);
+        printf(", %d not run (likely to stall; V=1 runs all)", run->not_run);
+    else if (run->holds_failures && run_count_failures(run) > 1)
+        printf(" (V=1 shows all)");
 }
 
 void show_lines(const char *path, size_t lines)
@@ -533,9 +532,6 @@ void show_sum(const struct run *run)
         print_details(run);
     }
     print_count(run);
-    if (run->holds_failures &&
-        run_count_failures(run) + (size_t)run->not_run > 1)
-        printf(" (V=1 shows all)");
     printf("\n");
     fflush(stdout);
 }

@@ -72,17 +72,24 @@ static bool is_slow(const struct test *test)
     return test->world != TEST_UNIT && !rank_is_scripted(&test->about.rank);
 }
 
-// An entry with `found_in` is the result of an extra run, and not a test.
+// Returns whether the more basic tests of the part show a stall that is not
+// just a rare case. An entry with `found_in` is the result of an extra run.
 static bool follows_stall(const struct run *run, const struct test *test)
 {
+    bool has_stall = false;
+    int ended = 0;
+    int failed = 0;
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *other = run->tests[i];
-        if (has_stalled(other) && other->found_in == NULL &&
-            test_is_in_part(other, test->about.part) &&
-            order_compare_basic(other, test) < 0)
-            return true;
+        if (other->ended == 0 || other->found_in != NULL ||
+            !test_is_in_part(other, test->about.part) ||
+            order_compare_basic(other, test) >= 0)
+            continue;
+        has_stall |= has_stalled(other);
+        ended++;
+        failed += other->failed > 0;
     }
-    return false;
+    return has_stall && 4 * failed >= ended;
 }
 
 static bool would_stall(const struct run *run, const struct test *test)

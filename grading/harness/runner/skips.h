@@ -1,4 +1,4 @@
-// skips.h - leaves out the tests that would only wait for the same mistake.
+// skips.h - leaves out tests that are likely to wait for the same mistake.
 //
 // A test *stalls* if it times out, loops endlessly, or loses a node, since
 // nodes exit when they give up waiting. One mistake can stall dozens of tests.
@@ -10,9 +10,9 @@
 //   S1. Its *simulated form*, the same scenario in the simulation, has stopped
 //       at an unwritten function. The test is then to do as well.
 //   S2. That form has stalled, or was left out.
-//   S3. A more basic test of its part has stalled (order.h), and the test is
-//       slow: it runs nodes without a script, runs in real time without points,
-//       or measures a limit, for which it needs the machine to itself.
+//   S3. Of the more basic tests of its part (order.h), one has stalled and a
+//       quarter have failed, and the test is slow: it runs nodes without a
+//       script, runs in real time without points, or measures a limit.
 //
 // Unit tests start together, so they would all wait at the same time:
 //

@@ -285,7 +285,8 @@ START_TEST(a_terminal_skips_tests_that_would_stall)
 {
     fake_lab_start(RUN_WITH_HANG);
     terminal_await("\npoints  a 1 of 11, b 4.5 of 6 (capped); not final\r\n"
-                   "3 passed, 2 failed, 4 not run (V=1 shows all)\r\n");
+                   "3 passed, 2 failed, 4 not run (likely to stall; V=1 runs "
+                   "all)\r\n");
     terminal_expect_exit(1);
     expect_started("core: one\nnodes sim: script\n" CHEAP_B "nodes: later\n");
     const char *rows = fake_lab_await("rows", "\n");
@@ -304,6 +305,16 @@ START_TEST(a_crash_counts_as_a_stall)
     fake_lab_start("CRASHES='nodes sim: crowd' \"$RUN\" " PROGRAMS);
     terminal_expect_exit(1);
     expect_started(CHEAP_A CHEAP_B "nodes: script\nnodes: later\n");
+}
+END_TEST
+
+// With more copies of the unit tests, only one in five tests of part a fails.
+START_TEST(a_rare_stall_spares_only_its_own_test)
+{
+    fake_lab_start("CRASHES='nodes sim: crowd' \"$RUN\" "
+                   "./core_test ./core_test " PROGRAMS);
+    terminal_await("11 passed, 1 failed, 1 not run");
+    terminal_expect_exit(1);
 }
 END_TEST
 
@@ -425,6 +436,8 @@ int main(int argc, char **argv)
         {"runner", "only a terminal leaves out tests that would stall",
          a_terminal_skips_tests_that_would_stall, 0},
         {"runner", "a crash counts as a stall", a_crash_counts_as_a_stall, 0},
+        {"runner", "a rare stall leaves out only its own test",
+         a_rare_stall_spares_only_its_own_test, 0},
         {"runner", "an unwritten function is not tried again in real time",
          unwritten_code_is_not_tried_again_in_real_time, 0},
         {"runner", "no limit is measured after a stall",
