@@ -11,7 +11,7 @@
 #
 # The build stays in BUILD/debug-submission, so that the next run compiles only what was
 # edited. It is reused only after a run that came to a verdict, and only with the same
-# handout, compiler and names of files: make cannot see all effects of a change to these.
+# handout, compiler, search paths and names of files, whose effects make cannot see.
 set -eu
 kept=${BUILD:-build}/debug-submission
 
@@ -164,20 +164,24 @@ flock -n 8 2>/dev/null || [ $? != 1 ] ||
     cksum MANIFEST grading/make/originals.bin
     sort "$scratch/list"
     ${CC:-gcc} --version || true
+    echo "${CPATH-}:${C_INCLUDE_PATH-}:${LIBRARY_PATH-}"
 } >"$scratch/basis" 2>&1
 cmp -s "$scratch/basis" "$kept/basis" || rm -rf "$kept"
 rm -f "$kept/basis"
 { mkdir -p "$tree" && update_tree "$tree"; } || unchecked "$full"
+
+expect_room() { # after a build that has failed
+    ! grep -qe 'No space left on device' -e 'Disk quota exceeded' "$scratch/said" ||
+        unchecked "$full"
+}
+
 if ! LC_ALL=C grading/make/quietly \
     'building it as the grader will, on top of the original handout' \
     make -s -C "$tree" graded "LAB=$lab" V=1 2>"$scratch/said"; then
-    said=$(cat "$scratch/said")
-    case $said in
-    *"No space left on device"* | *"Disk quota exceeded"*) unchecked "$full" ;;
-    esac
+    expect_room
     grading/make/deps.sh ensure student "$scratch/ready" ||
         unchecked "the tools to build it are missing"
-    printf '%s\n' "$said" | tail -n 40 >&2
+    tail -n 40 "$scratch/said" >&2
     fail "it does not build. If \`make test\` works, your solution needs a \
 file or a change that was left out"
 fi
@@ -219,7 +223,7 @@ grading/make/quietly 'building it for the simulation' \
     unchecked "it builds, but not for the simulation; \`make test SIM=1\` says why"
 
 fingerprint() { # TREE
-    make -s -C "$1" fingerprint V=1 2>/dev/null
+    LC_ALL=C make -s -C "$1" fingerprint V=1 2>"$scratch/said"
 }
 
 # An edit of a provided file matters if it changes the program. Earlier labs are `owned`:
@@ -233,7 +237,8 @@ if [ -s "$scratch/edited" ]; then
     [ -d "$as_tested" ] || cp -a "$tree" "$as_tested" || unchecked "$full"
     xargs cp --parents -t "$unpacked" <"$scratch/edited" || unchecked "$full"
     update_tree "$as_tested" || unchecked "$full"
-    [ "$(fingerprint "$as_tested")" = "$as_graded" ] ||
+    with_edits=$(fingerprint "$as_tested") || expect_room
+    [ "$with_edits" = "$as_graded" ] ||
         untested "it lacks your changes to provided \
 files ($(xargs <"$scratch/edited")). Move them into your own files, or undo them: \
 docs/learn/points.md says how"

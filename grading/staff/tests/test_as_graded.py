@@ -1,6 +1,7 @@
 """Tests that `make points` and `make submission` see the files that the grader sees."""
 import os
 import re
+import shutil
 from pathlib import Path
 
 import pytest
@@ -71,6 +72,26 @@ def test_an_edit_that_changes_the_program_is_not_handed_in(top):
     succeeds, said = make(top, "submission")
     assert not succeeds and "hand it in" not in said
     assert "lacks your changes to provided files (lab1-mapreduce/main.c)" in said
+
+    # The disk fills up during the second of the two builds.
+    objcopy = top.parent / "objcopy"
+    objcopy.write_text(
+        "#!/bin/sh\ncase $PWD in */as-tested)\n"
+        "echo 'No space left on device' >&2; exit 1;; esac\n"
+        f'exec {shutil.which("objcopy")} "$@"\n'
+    )
+    objcopy.chmod(0o755)
+    path = f"{top.parent}:{os.environ['PATH']}"
+    said = run("make", "submission", cwd=top, PATH=path).stderr
+    assert "there is no room" in said and "lacks your changes" not in said
+
+
+@pytest.mark.long
+def test_a_build_with_other_search_paths_is_not_reused(top):
+    (top.parent / "mine.h").write_text("")
+    include(top, "mine.h")
+    assert run("make", "submission", cwd=top, CPATH=str(top.parent)).returncode == 0
+    assert "NO POINTS: it does not build" in make(top, "submission")[1]
 
 
 @pytest.mark.long
