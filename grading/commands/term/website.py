@@ -45,8 +45,8 @@ HOOK_MODULES = ("markdown_it", "pygments")  # imported by handout/manual/hooks.p
 def run_content(
     sources: str, labs: str, texts: Files, *arguments: str
 ) -> tuple[Files, dict[str, object]]:
-    """Runs handout/manual/content.py in a copy of these sources. The other release
-    returns its Secrets as a dictionary of attributes."""
+    """Runs handout/manual/content.py in a copy of these sources. Returns its files, and
+    the attributes of its Secrets, since the sources may be of another release."""
     command = ["-c", Path(content.__file__).read_text("utf-8"), *arguments]
     with publish.run_in_copy(sources, texts, command, LAB=labs) as build:
         files, fields = pickle.loads((build / content.PRODUCT).read_bytes())
