@@ -193,12 +193,15 @@ START_TEST(same_file_twice_counts_twice)
 END_TEST
 
 // --- Attempts --------------------------------------------------------------
+//
+// From here on, the tests of parts II and III run the provided application. A
+// mistake in part I must not cost points there.
 
 START_TEST(second_attempt_changes_nothing)
 {
     shell_folder();
     write_words("f0", random_seed(), 500);
-    struct small_job j = {.app = &app_wc, .reduces = 2};
+    struct small_job j = {.app = &app_index, .reduces = 2};
     job_begin(&j, 1, 1 << 20);
     expect_fine(map(&j, 0, "1"));
     expect_fine(map(&j, 0, "2"));
@@ -230,7 +233,7 @@ START_TEST(attempts_at_the_same_time_do_no_harm)
 {
     shell_folder();
     write_words("f0", random_seed(), 3000);
-    struct small_job j = {.app = &app_wc, .reduces = 1};
+    struct small_job j = {.app = &app_index, .reduces = 1};
     job_begin(&j, 1, 1 << 20);
     struct racer racers[3] = {
         {&j, "1", NULL}, {&j, "2", NULL}, {&j, "3", NULL}};
@@ -251,7 +254,7 @@ START_TEST(unwanted_attempt_leaves_nothing)
 {
     shell_folder();
     write_words("f0", random_seed(), 500);
-    struct small_job j = {.app = &app_wc, .reduces = 1};
+    struct small_job j = {.app = &app_index, .reduces = 1};
     job_begin(&j, 1, 1 << 20);
     atomic_store(&j.unwanted, true);
     expect_fine(map(&j, 0, "1"));
@@ -272,7 +275,7 @@ START_TEST(attempt_after_the_job_fails)
 {
     shell_folder();
     write_words("f0", random_seed(), 500);
-    struct small_job j = {.app = &app_wc, .reduces = 1};
+    struct small_job j = {.app = &app_index, .reduces = 1};
     job_begin(&j, 1, 1 << 20);
     expect_fine(map(&j, 0, "1"));
     ck_assert_int_eq(system("rm -rf tmp"), 0);
@@ -290,7 +293,7 @@ START_TEST(failures_name_the_file)
 {
     shell_folder();
     write_text("f0", "one\ntwo\n");
-    struct small_job j = {.app = &app_wc, .reduces = 1};
+    struct small_job j = {.app = &app_index, .reduces = 1};
     job_begin(&j, 1, 1 << 20);
     ck_assert_int_eq(truncate("f0", 3), 0);
     expect_failure(map(&j, 0, "1"), "input file f0 has changed");
@@ -317,7 +320,7 @@ static void reduce_to_other(struct slice key, struct values *values,
 START_TEST(reduce_for_another_key_fails)
 {
     shell_folder();
-    struct mr_app wrong = app_wc;
+    struct mr_app wrong = app_index;
     wrong.reduce = reduce_to_other;
     write_text("f0", "one\n");
     struct small_job j = {.app = &wrong, .reduces = 1};
