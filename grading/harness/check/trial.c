@@ -6,6 +6,7 @@
 #include "grading/harness/check/trial.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -28,6 +29,7 @@
 #include "grading/harness/check/focus.h"
 #include "grading/harness/check/limit.h"
 #include "grading/harness/check/orphans.h"
+#include "grading/harness/check/program_kind.h"
 #include "grading/harness/check/rule.h"
 #include "grading/harness/check/scenario.h"
 #include "grading/harness/check/scratch.h"
@@ -320,6 +322,16 @@ void trial_discard_output(void)
     close(null);
 }
 
+// Returns whether the test gets a directory of its own for the student's debug
+// logs. A student's own test may read files of the tree, and a search has too
+// many runs.
+static bool may_write_logs(const struct graded_test *test)
+{
+    bool is_given = program_kind_of(program_invocation_name).is_of_lab &&
+                    !graded_is_own(test);
+    return (is_given || test->claim != NULL) && test->faults == 0;
+}
+
 static void enter_test(void)
 {
     if (page->scenario.observes)
@@ -340,8 +352,7 @@ static void enter_test(void)
         own = page;
         limit_start(page->limit_s, end_late);
         watch_usage();
-        if (current->claim != NULL &&
-            current->faults == 0) // a lab's, no search
+        if (may_write_logs(current))
             scratch_enter(setting("TMPDIR"));
         if (setting("UNIT_GDB") == NULL) { // Check's handlers are its parent's
             signal(SIGINT, SIG_DFL);
