@@ -35,7 +35,8 @@ enum {
     HEAD_LINES = 2, // of a message's details, which then count from their end
     NEEDED_DETAILS = 14,
     NEEDED_HINTS = 2,
-    NEEDED_CALLS = 5,                     // of a unit test
+    CALLERS_SHOWN = 3, // of a waiting thread; more may not fit on the screen
+    NEEDED_CALLS = 5,  // of a unit test
     NEEDED_SHRUNK_CALLS = 12,             // of a shrunk sequence
     AFTER_CALLS = SCREEN_CAUSE + 6,       // a rank behind a story's best calls
     AFTER_BEST_CALLS = SCREEN_NEEDED + 2, // the screen grows for it
@@ -351,8 +352,8 @@ static bool is_in_students_file(const char *place)
 }
 
 // Below its heading, log/waits begins with a thread, and lists its callers if
-// others wait for it. Returns that thread with the callers that the student
-// wrote (owned), or NULL if none of its code is the student's.
+// others wait for it. Returns that thread with the first callers that the
+// student wrote (owned), or NULL if none of its code is the student's.
 static char *awaited_thread(char *waits)
 {
     strsep(&waits, "\n");
@@ -363,7 +364,7 @@ static char *awaited_thread(char *waits)
         return NULL;
     bool is_students = is_in_students_file(place + strlen(", at "));
     char *text = xstrdup(thread);
-    while (waits != NULL) {
+    for (int callers = 0; waits != NULL && callers < CALLERS_SHOWN;) {
         const char *line = strsep(&waits, "\n");
         size_t tag = strlen(REPORT_TAG_CALLER);
         if (strncmp(line, REPORT_TAG_CALLER, tag) != 0 ||
@@ -373,6 +374,7 @@ static char *awaited_thread(char *waits)
         free(text);
         text = longer;
         is_students = true;
+        callers++;
     }
     if (is_students)
         return text;

@@ -274,7 +274,7 @@ static void print_callers(FILE *out, int indent, const struct source_stack *s,
     for (size_t i = s->first + 1; i < s->count; i++) {
         const struct symbol *frame = &s->frames[i];
         if (!is_lab_or_test(frame) || frame->line == 0 || is_repeat(s, i) ||
-            (shown >= limit && !source_is_students(frame)))
+            (shown >= limit && (s->is_brief || !source_is_students(frame))))
             continue;
         print_place(out, indent, "from ", frame, "");
         if (shown < quoted)

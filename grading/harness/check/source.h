@@ -37,6 +37,7 @@ struct source_stack {
     bool is_students; // the marked frame is in the student's code
     bool has_crashed; // the thread crashed, and did not just wait or loop
     bool is_waiting;  // it is known to wait, as for a reply
+    bool is_brief;    // `callers` also limits the frames of the student's code
     // If a mutex was misused, this is where it was locked. Else its line is 0.
     struct symbol locked;
     // After a crash in given code, these are the student's functions that

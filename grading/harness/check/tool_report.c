@@ -138,7 +138,8 @@ static void print_stacks(FILE *out, FILE *in, const struct tool *tool,
         if (heading[0] != '\0')
             fprintf(out, "%s\n", without_noise(heading));
 
-        struct source_stack stack = {.has_crashed = i == 0};
+        // Two whole stacks would not fit on the screen.
+        struct source_stack stack = {.has_crashed = i == 0, .is_brief = true};
         bool is_frame = has_line;
         while (is_frame) {
             add_frame(&stack, line);
