@@ -106,20 +106,18 @@ def describe_state(term: Term, draft: Edition) -> str:
     if last is None:
         return "not handed out: " + to_type.command(f"term handout {draft.name}", term)
     correct = f"term correct {draft.name}"
-    if last != draft:
-        # Texts and dates change no result.
-        remedy = (
-            f"term handout {draft.name}" if last.release == draft.release else correct
-        )
-        return "changed since it was handed out: " + to_type.command(remedy, term)
+    changed = "changed since it was handed out: "
+    if last.release != draft.release:
+        return changed + to_type.command(correct, term)
     state = f"handed out with version {editions.version_of(term, last)}"
-    has_installed_sources = draft.course == course_sources.installed_checksum()
-    if has_installed_sources:
-        return state
-    return (
-        f"{state}, whose own grader tests it; to compare it with the installed "
-        "version: " + to_type.command(f"{correct} --upgrade --dry-run", term)
-    )
+    if draft.course != course_sources.installed_checksum():
+        state += (
+            ", whose own grader tests it; to compare it with the installed version: "
+            + to_type.command(f"{correct} --upgrade --dry-run", term)
+        )
+    if last != draft:  # texts and dates change no result
+        state += f"\n  {changed}" + to_type.command(f"term handout {draft.name}", term)
+    return state
 
 
 def run_check(term: Term, args: Namespace) -> int:
