@@ -49,7 +49,7 @@ def key_of(step: Step, state: object) -> str:
 
 
 def log_of(step: Step, logs: str) -> str:
-    return f"{logs}/{re.sub('[^a-z0-9]', '-', step.name)}.log"
+    return f"{logs}/{re.sub('[^a-z0-9]', '-', step.name.lower())}.log"
 
 
 def tests_in(log: str) -> tuple[int, int]:
