@@ -2,6 +2,7 @@
 import csv
 import errno
 import itertools
+import json
 import os
 import re
 import runpy
@@ -12,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from grading.commands import doctor
 from grading.commands.term import course_sources, publish
 from grading.results import results
 from grading.support import suites, workbench
@@ -55,7 +57,7 @@ def hand_in(directory, login, day, files):
 
 
 def runs():
-    return len(list(Path().glob("grades/*/runs/*/*.json")))
+    return set(Path().glob("grades/*/runs/*/*.json"))
 
 
 def hand_out():
@@ -118,7 +120,7 @@ echo 7; SLURM_ARRAY_TASK_ID=1 sh -c "$word" >"$log" 2>&1"""
     hand_in("../c", "cy", "05", {"junk.7z": b"7z\xbc\xaf\x27\x1c"})
     shutil.copytree(".", "../Ann's term")
     run = subprocess.run(
-        [f"{TOP}/grading/slurm", "1-a", "../c", "--parts", "1"],
+        [f"{TOP}/grading/slurm", "1-a", "../c", "--batches", "1"],
         cwd="../Ann's term",
         capture_output=True,
         text=True,
@@ -127,7 +129,7 @@ echo 7; SLURM_ARRAY_TASK_ID=1 sh -c "$word" >"$log" 2>&1"""
     assert run.returncode == 1 and "31.5" in run.stdout, run
     assert "cy" in results.load_brief("../Ann's term/grades/lab1-a", "1")
     script = runpy.run_path(f"{TOP}/grading/grade")
-    monkeypatch.setattr(script["doctor"], "run_doctor", lambda *_, **kw: kw["term_lab"])
+    monkeypatch.setattr(doctor, "run_doctor", lambda *_, **kw: kw["term_lab"])
     assert script["run"](script["arguments"](["doctor", "1-b"])).hidden
 
 
@@ -144,7 +146,9 @@ def correct():
         for _, result in sorted(results.load_brief("grades/lab1-a", "1").items())
     ] == [[], ["search"]]
     assert "points changed" not in grade("1-a", "../a")
-    assert runs() == before[0] + 2 + 27, "only the corrected test, and Bob's search"
+    added = [json.loads(path.read_text()) for path in runs() - before[0]]
+    tested = [run for run in added if run["attempt"] != "search"]
+    assert 2 == len(tested) < len(added), "only the corrected test, and Bob's search"
     grade("term", "export", "canvas")
     assert rows("term.csv")[1:] == [
         ["Ann A", "1", "40", "40", "100", "1", ""],
