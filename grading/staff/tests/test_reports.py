@@ -148,12 +148,6 @@ def rows_of_failure(screen):
     return sum(1 + max(len(line) - 1, 0) // COLUMNS for line in failure.splitlines())
 
 
-@pytest.fixture(autouse=True)
-def allow_warnings(monkeypatch):
-    """A seeded bug may leave a variable unused."""
-    monkeypatch.delenv("COURSE_CI", raising=False)
-
-
 @pytest.fixture(scope="module")
 def tree(tmp_path_factory):
     root = tmp_path_factory.mktemp("reports")
