@@ -80,9 +80,11 @@ static char *make_outer(const char *path, bool *made)
                          err_text(err));
     bool empty = false;
     err = folder_is_empty(path, &empty);
+    // The path exists, so "not found" means that it is not a directory.
     if (err != ERR_OK)
         return xasprintf("cannot use %s as output directory: %s", path,
-                         err_text(err));
+                         err == ERR_NOT_FOUND ? "not a directory"
+                                              : err_text(err));
     if (empty)
         return NULL;
     if (!output_is_unfinished(path))

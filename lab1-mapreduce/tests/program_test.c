@@ -404,7 +404,7 @@ START_TEST(bad_output_folder_is_reported)
                        "output directory full is not empty");
     ck_assert_uint_eq(count_names("full"), 1);
     shell_expect_usage("mr run --app wc --out f0 f0",
-                       "cannot use f0 as output directory: ");
+                       "cannot use f0 as output directory: not a directory");
     shell_expect_usage("mr run --app wc --out no/where f0",
                        "cannot make output directory no/where: not found");
     shell_expect_usage("mr local --app wc --out full f0",
