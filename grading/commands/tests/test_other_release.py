@@ -71,6 +71,7 @@ def runs_in(directory):
     return {path: path.stat().st_mtime_ns for path in Path(directory).glob("runs/*")}
 
 
+@pytest.mark.long
 def test_late_work_gets_the_points_of_the_release_that_was_handed_out(scratch):
     old = lab_releases.export(last_release(), scratch)
     term = Path(scratch, "term")
