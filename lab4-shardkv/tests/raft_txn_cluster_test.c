@@ -15,6 +15,7 @@ enum {
     TRANSACTIONS = 5 * CLIENT_COUNT, // of one measurement
     LONG = 150,                      // ticks: longer than each timeout
     SHORT = 30,                      // ticks: time for one refusal
+    RETURN_ROUNDS = 20,              // measurements
     FOREVER = 20000,                 // ticks: effectively no deadline
 };
 
@@ -277,6 +278,28 @@ static void slow_the_network(struct cluster *c)
     }
 }
 
+static uint64_t runs_beside_a1(struct cluster *c)
+{
+    return cluster_ran(c, NULL, "a2", "Transactions.Run") +
+           cluster_ran(c, NULL, "a3", "Transactions.Run");
+}
+
+// Half of the clients move on to a2, whose proposals compete with a1's.
+static void clients_return_to_one_server(struct cluster *c)
+{
+    begin_groups(c, "ab", "ab");
+    struct hot_keys h = begin_hot_keys(c);
+    cluster_cut(c, "k1 k2 k3 k4 k5 k6", "a1", CUT_REFUSE);
+    for (int round = 0; round < RETURN_ROUNDS; round++) {
+        uint64_t before = runs_beside_a1(c);
+        measure(&h, FOREVER);
+        if (round > 0 && runs_beside_a1(c) == before)
+            return;
+        cluster_heal(c);
+    }
+    cluster_fail(c, "clients still call a2 or a3, although a1 answers again");
+}
+
 static void hung_coordinator_on_paxos(struct cluster *c)
 {
     begin_groups(c, "ab", "ab");
@@ -338,6 +361,9 @@ static const struct cluster_test tests[] = {
          waiting_clients_keep_their_server,
          "Waiting for a lock is taken neither for a dead server nor for a "
          "refusal."),
+    TEST(PROGRESS, "Paxos: clients return to one server",
+         clients_return_to_one_server,
+         "Clients that have left a server come back when it answers again."),
     RATE("Paxos: the rate survives a hung coordinator",
          hung_coordinator_on_paxos),
     RATE("Raft: the rate survives a hung coordinator",

@@ -16,9 +16,20 @@
 #include "common/clerks/probe.h"
 #include "common/rpc/node.h"
 #include "common/runtime/buf.h"
+#include "common/runtime/clock.h"
 #include "lab4-shardkv/clerk.h"
 #include "lab4-shardkv/config.h"
 #include "lab4-shardkv/master_clerk.h"
+
+// Timeouts spread clerks over the servers of a Paxos group. These servers'
+// proposals then compete, which causes further timeouts. So in the first
+// RETURN_TICKS of each period, clerks return to the first server that is up.
+// That span is no longer than a call's timeout, so a server that answers probes
+// but cannot commit costs a clerk one timeout in a period.
+enum {
+    PERIOD_TICKS = 400,
+    RETURN_TICKS = 50,
+};
 
 // Returns the lowest shard that has a key of these operations.
 size_t choice_shard(const Shard__Config *config, Txn__Operation *const *ops,
@@ -60,6 +71,12 @@ void choice_after_miss(void *clerk, const Shard__Group *group, int64_t tick_ms,
     *server = probe_after_miss(&probe, *server, tick_ms, deadline_ms);
 }
 
+static bool is_time_to_return(const struct caller *caller)
+{
+    return clock_now_ms() / caller_tick_ms(caller) % PERIOD_TICKS <
+           RETURN_TICKS;
+}
+
 // Follows the two hints in a group's answer: its round trip and its leader.
 void choice_follow(void *clerk, const Shard__Group *group,
                    const Txn__Answer *answer, int64_t deadline_ms)
@@ -76,6 +93,10 @@ void choice_follow(void *clerk, const Shard__Group *group,
         if (i != *server && strcmp(group->servers[i], answer->leader) == 0 &&
             probe_first(&probe, i, deadline_ms) == i)
             *server = i;
+    // Without a leader, return between two transactions, when it is time.
+    if (answer->leader[0] == '\0' && answer->status != TXN__STATUS__WAIT &&
+        *server != 0 && is_time_to_return(probe.caller))
+        *server = probe_first(&probe, 0, deadline_ms);
 }
 
 // Finds a running server before the first call. This is for a clerk that runs a

@@ -28,6 +28,7 @@ void choice_after_miss(void *clerk, const Shard__Group *group, int64_t tick_ms,
 
 // A group's answer names its round trip and its leader. Adjusts the clerk's
 // timeouts to the former, and switches to the leader if a probe reaches it.
+// Without a leader, returns to the group's first running server now and then.
 void choice_follow(void *clerk, const Shard__Group *group,
                    const Txn__Answer *answer, int64_t deadline_ms);
 
