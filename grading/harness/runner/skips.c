@@ -135,6 +135,7 @@ void skips_stop_blocked(struct run *run)
             test->is_not_run || !is_blocked_too(run, job))
             continue;
         mark_not_run(run, test); // S4
-        process_terminate(job->process);
+        // A program that is just starting its test would outlast a SIGTERM.
+        process_kill(job->process);
     }
 }
