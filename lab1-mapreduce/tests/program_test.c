@@ -202,6 +202,15 @@ static void wait_for_status(pid_t master, const char *line)
     }
 }
 
+// Unlike shell_run, it leaves the file stderr to the master.
+static void run_worker(void)
+{
+    int status = system("mr worker --cluster c --name ann 2>ann");
+    shell_fail_if_unsolved("ann");
+    ck_assert_msg(status == 0, "the worker has failed: %s",
+                  shell_read("ann", NULL));
+}
+
 START_TEST(master_waits_for_workers_and_tells_its_status)
 {
     shell_begin("mr");
@@ -220,7 +229,7 @@ START_TEST(master_waits_for_workers_and_tells_its_status)
         strncmp(text, "phase          MAP\nmaps           0 of 1\n", 30) == 0,
         "%s", text);
     free(text);
-    ck_assert_int_eq(system("mr worker --cluster c --name ann"), 0);
+    run_worker();
     ck_assert_int_eq(shell_wait(master), 0);
     ck_assert_uint_eq(count_parts("out"), 8);
 }
@@ -255,7 +264,7 @@ static void expect_change_fails_the_job(const char *change)
 {
     pid_t master = begin_with_master();
     ck_assert_int_eq(system(change), 0);
-    ck_assert_int_eq(system("mr worker --cluster c --name ann"), 0);
+    run_worker();
     ck_assert_int_eq(shell_wait(master), FAILED);
     ck_assert_int_eq(
         system("grep -q 'f0 has changed since the job began' stderr"), 0);
