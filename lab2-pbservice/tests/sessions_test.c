@@ -10,13 +10,6 @@ enum {
     BOB = 22,
 };
 
-static const struct sessions *table;
-
-static void begin(void)
-{
-    table = judged_sessions_new();
-}
-
 static enum sessions_verdict find(uint64_t client, uint64_t sequence)
 {
     struct slice answer;
@@ -39,7 +32,7 @@ static void run(uint64_t client, uint64_t last, const char *answer)
 
 static void a_retry_gets_the_recorded_answer(void *arg)
 {
-    begin();
+    judged_sessions_new();
     run(ANN, 2, "ann's");
     run(BOB, 1, "bob's");
     struct slice answer = slice_text("");
