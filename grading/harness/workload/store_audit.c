@@ -212,7 +212,7 @@ static bool step_readers(struct reading *reading)
         bool is_new = reading->begun[node] == 0;
         if (kind == NULL || (is_new && reading->readers == READERS))
             continue;
-        if (reading->begun[node] == reading->key_count) {
+        if (reading->begun[node] >= reading->key_count) {
             finished++;
             continue;
         }
