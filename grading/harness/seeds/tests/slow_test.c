@@ -8,6 +8,7 @@
 
 #include "common/runtime/clock.h"
 #include "grading/cluster.h"
+#include "grading/harness/check/crash.h"
 #include "grading/harness/check/scenario.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/seeds/tests/tools.h"
@@ -105,7 +106,11 @@ static int run_victims(const char *settings)
 
 START_TEST(a_wrong_timeout_fails)
 {
-    ck_assert_int_eq(run_victims("T='wrong timeout'"), 1);
+    // With a sanitizer, only the given seed runs.
+    const char *settings = crash_is_sanitized()
+                               ? "T='wrong timeout' SEED=9000000002"
+                               : "T='wrong timeout'";
+    ck_assert_int_eq(run_victims(settings), 1);
     assert_said(output, "on a slow network: not within 1200 ticks");
     assert_said(output, "SEED=9000000002");
 }
