@@ -65,7 +65,9 @@ static void plan_turns(struct run *run)
     for (size_t i = 0; i < count; i++)
         random_count += has_random_faults(run->tests[i]);
     bool has_extra = random_count > 0 && random_count < count;
-    size_t spacing = has_extra ? 1 + count / (random_count * EXTRA_TURNS) : 1;
+    size_t spacing = 1;
+    if (has_extra) // with `?:`, gcc 14.2 divides even if random_count is 0
+        spacing += count / (random_count * EXTRA_TURNS);
     size_t next = 0; // where the search for a test with random faults goes on
     for (size_t i = 0; i < count; i++) {
         sim->turns[sim->turn_count++] = run->tests[i];
