@@ -199,7 +199,7 @@ static size_t common_indentation(FILE *file, int first, int last)
             margin = blanks;
     }
     free(line);
-    rewind(file);
+    fseek(file, 0, SEEK_SET);
     return margin;
 }
 

@@ -52,6 +52,7 @@ struct tm *__wrap_gmtime(const time_t *t)
 
 char *__wrap_asctime(const struct tm *date)
 {
+    // NOLINTNEXTLINE(bugprone-unsafe-functions): it stands in for asctime
     return asctime_r(date, statics()->date_text);
 }
 

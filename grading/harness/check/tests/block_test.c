@@ -125,6 +125,7 @@ START_TEST(a_section_is_cited_without_a_line)
     ck_assert(scratch != NULL && chdir(scratch) == 0);
     ck_assert_int_eq(mkdir("lab9-x", 0777), 0);
     FILE *file = fopen("lab9-x/assignment.md", "we");
+    ck_assert_ptr_nonnull(file);
     fputs("# Lab\n### 1.1 One\nfirst\n#### 1.2 Two\nsecond\n## End\n", file);
     fclose(file);
     char *first = rule_read("build/debug/tests/lab9-x/a_test", "I", "1.1");

@@ -124,6 +124,8 @@ static int run_seeds(const char *batch)
         for (;;)
             pause();
     FILE *out = fopen(setting("SIM_OUT"), "we");
+    if (out == NULL)
+        return EXIT_FAILURE;
     fputs("{\"verdict\": \"fail\", \"message\": \"a stale value\"}\n", out);
     return fclose(out);
 }

@@ -62,6 +62,7 @@ static struct buf read_set(void)
     buf_init(&set, 2 * (size_t)SCHEMA_BYTES_MAX);
     set.size =
         fread(buf_reserve(&set, SCHEMA_BYTES_MAX), 1, SCHEMA_BYTES_MAX, file);
+    ck_assert_msg(set.size > 0, "%s is empty", path);
     fclose(file);
     free(path);
     return set;

@@ -258,6 +258,7 @@ static void statics(void)
     const char *unknown_error = strerror(-getpid());
     time_t seconds = getpid();
     const struct tm *date = gmtime(&seconds);
+    // NOLINTNEXTLINE(bugprone-unsafe-functions): asctime is under test
     const char *line = asctime(date);
     SHOW(hcreate(10));
     SHOW(hsearch((ENTRY){"key", text}, ENTER) != NULL);
@@ -270,6 +271,7 @@ static void statics(void)
     struct tm expected;
     char expected_line[32];
     SHOW(date->tm_sec == gmtime_r(&seconds, &expected)->tm_sec);
+    // NOLINTNEXTLINE(bugprone-unsafe-functions): asctime is under test
     SHOW(strcmp(line, asctime_r(&expected, expected_line)));
     SHOW(hsearch((ENTRY){"key", NULL}, FIND)->data == text);
     hdestroy();
