@@ -15,9 +15,11 @@ The sandbox's *level* says how well it separates the servers and clients of a te
 *nodes*. At level "node", each node has its own sandbox; at level "user", also its own
 user.
 """
+import contextlib
 import enum
 import os
 import subprocess
+import sys
 import tempfile
 import textwrap
 from typing import Callable, NamedTuple
@@ -28,7 +30,7 @@ from grading.grader.judging import conditions, reference_check, runs, scheduler,
 from grading.grader.judging.checker import CHECKS
 from grading.grader.sandbox import bubblewrap, build_output
 from grading.grader.sandbox.bubblewrap import Sandbox
-from grading.support import findings
+from grading.support import findings, terminal
 from grading.support.errors import Fatal
 
 DEFAULT_LAB = "2"  # the smallest lab with both checks
@@ -258,7 +260,13 @@ def try_checks(sandbox: Sandbox, lab: Lab, scratch: str) -> int:
     failed = 0
     for check in (kind(course, tests) for kind in CHECKS.values()):
         if check.is_there():  # the lab has this check
-            failure = reference_check.run(check, sandbox, scratch, TIME_FACTOR, seed=1)
+            # These builds show their own progress. If one fails, the run reports it.
+            with contextlib.suppress(Fatal):
+                check.prepare()
+            with terminal.working(sys.stdout):
+                failure = reference_check.run(
+                    check, sandbox, scratch, TIME_FACTOR, seed=1
+                )
             print_row(row_of_check(f"passes --{check.name}", failure))
             if failure is not None:
                 failed += 1
