@@ -23,8 +23,8 @@ char *sim_code_path(const char *program);
 // It lacks the hooks of race.h, which would slow a search by a third.
 void sim_code_prefer_plain(bool does);
 
-// For a node that runs `program`, build/debug/bin/lab2. Messages of the loader
-// go to stderr.
+// For a node that runs `program`, build/debug/bin/lab2. If `main` is NULL,
+// sim_code_refusal may know why.
 struct sim_code sim_code_load(const char *program);
 
 // So many copies more of the program that was loaded last are at hand.
@@ -32,8 +32,8 @@ void sim_code_prepare(int number);
 // The same for a program that no node has loaded yet.
 void sim_code_prepare_for(const char *program, int number);
 
-// What a program says that must not be simulated; NULL: it may be, or it is not
-// there. Owned.
+// Why a program must not be simulated, or why the loader has just rejected it.
+// NULL: it may be, or it is not there. Owned.
 char *sim_code_refusal(const char *program);
 
 // The file that `where` is in, and its offset in it; NULL: in no copy.

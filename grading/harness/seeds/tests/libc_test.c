@@ -26,6 +26,8 @@
 #include "common/runtime/process.h"
 #include "common/runtime/sim/sim.h"
 #include "common/runtime/sim/snapshot.h"
+#include "common/runtime/world.h"
+#include "grading/harness/check/expect.h"
 #include "grading/harness/check/unit.h"
 #include "grading/harness/seeds/tests/one_run.h"
 
@@ -50,10 +52,10 @@ static void use_program(const char *name, const char *options)
 {
     use_nodes(name, options);
     int status =
-        shellf(text, "exec 2>&1; cd $TMPDIR && mkdir -p bin && ${CC:-cc} "
-                     "-pthread -o bin/node node.o -Wl,--defsym=main=node_main "
-                     "&& cd - >/dev/null && grading/harness/seeds/check-names "
-                     "node $TMPDIR/node.o");
+        shellf(text, "exec 2>&1; mkdir -p $TMPDIR/bin && " COMPILER
+                     " -pthread -o $TMPDIR/bin/node $TMPDIR/node.o "
+                     "-Wl,--defsym=main=node_main && "
+                     "grading/harness/seeds/check-names node $TMPDIR/node.o");
     ck_assert_msg(status == 0, "%s", text);
 }
 
@@ -390,12 +392,12 @@ static int link_own_error(const char *wrap_options)
     compile_node("own", "int error(void) { return 0; }");
     compile_node("node", "int error(void), rand(void);\n"
                          "int node_main(void) { rand(); return error(); }");
-    return shellf(
-        text,
-        "exec 2>&1; s=grading/harness/seeds; o=$TMPDIR/sim/node.so; "
-        "set -- $TMPDIR/node.o $TMPDIR/own.o; ${CC:-cc} -shared -o $o \"$@\" "
-        "-Wl,--version-script=$s/names %s && $s/check-names node $o",
-        wrap_options);
+    return shellf(text,
+                  "exec 2>&1; s=grading/harness/seeds; o=$TMPDIR/sim/node.so; "
+                  "set -- $TMPDIR/node.o $TMPDIR/own.o; " COMPILER
+                  " -shared -o $o \"$@\" "
+                  "-Wl,--version-script=$s/names %s && $s/check-names node $o",
+                  wrap_options);
 }
 
 // The script wrap-options leaves out the wrappers of functions that the objects
@@ -413,6 +415,28 @@ START_TEST(a_programs_own_function_is_not_wrapped)
 }
 END_TEST
 
+static void print_refusal(void *)
+{
+    const char *argv[] = {unit_text("%s/bin/node", last_run.folder), NULL};
+    struct process *node;
+    ck_assert_int_ne(process_spawn(&(struct process_spec){.argv = argv}, &node),
+                     ERR_OK);
+    char *why = world_refuses(argv[0]);
+    printf("%s\n", why);
+    free(why);
+}
+
+START_TEST(the_loaders_message_is_kept)
+{
+    last_run.folder = xstrdup(getenv("TMPDIR"));
+    compile_node("node", "int absent(void);\n"
+                         "int node_main(void) { return absent(); }");
+    expect_pass(print_refusal, "");
+    assert_said(last_run.output,
+                "/sim/node.so cannot be loaded: undefined symbol: absent");
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     // Each entry has a part, a name, the test, and its time limit in seconds.
@@ -423,6 +447,8 @@ int main(int argc, char **argv)
          each_node_has_its_own_state, LIMIT_S},
         {"libc", "entropy depends on the seed and the node",
          entropy_comes_from_the_seed, LIMIT_S},
+        {"libc", "a node that cannot be loaded has the loader's message",
+         the_loaders_message_is_kept, LIMIT_S},
         {"libc", "clocks and sleep use virtual time", time_is_virtual, LIMIT_S},
         {"libc", "calls for a log line do not change the run",
          harmless_calls_change_no_run, LIMIT_S},

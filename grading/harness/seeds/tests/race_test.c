@@ -133,6 +133,8 @@ START_TEST(synchronized_accesses_do_not_race)
 {
     expect("same_lock", FINDING_PASSED);
     expect("atomic_flag", FINDING_PASSED);
+    expect("atomic_pair", FINDING_PASSED);
+    expect("atomic_triple", FINDING_PASSED);
     expect("volatile_flag", FINDING_PASSED);
     expect("posted", FINDING_PASSED);
     expect("reader_then_writer", FINDING_PASSED);

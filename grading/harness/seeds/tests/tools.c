@@ -124,9 +124,9 @@ void compile_node_with(const char *name, const char *code, const char *options)
         shellf(text,
                "exec 2>&1; n=%s; o=$TMPDIR/$n; mkdir -p $TMPDIR/sim && "
                "cat >$o.c <<'END'\n%s\nEND\n"
-               "cd \"%s\" && ${CC:-cc} -D_GNU_SOURCE -I. -fPIC "
-               "-fstack-clash-protection %s -c -o $o.o $o.c && "
-               "${CC:-cc} -shared -Wl,-Bsymbolic -o $TMPDIR/sim/$n.so $o.o "
+               "cd \"%s\" && " COMPILER " -D_GNU_SOURCE -I. -fPIC "
+               "-fstack-clash-protection %s -c -o $o.o $o.c && " COMPILER
+               " -shared -Wl,-Bsymbolic -o $TMPDIR/sim/$n.so $o.o "
                "-Wl,--version-script=grading/harness/seeds/names "
                "-Wl,@grading/harness/seeds/wrapped",
                name, code, getenv("PWD"), options);

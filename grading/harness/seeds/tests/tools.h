@@ -15,6 +15,9 @@
 #include "grading/harness/seeds/seeds.h"
 #include "grading/harness/seeds/tests/victims.h"
 
+// For a shell command that runs at the top of the tree.
+#define COMPILER "$(grading/make/compiler)"
+
 enum {
     TEXT_MAX = 1 << 16, // longer files and outputs are truncated
 };

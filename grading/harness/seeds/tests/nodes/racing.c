@@ -224,6 +224,36 @@ static void read_if_ready(void *unused)
     SHOW(is_ready ? value : 0);
 }
 
+// GCC has hooks for the first size, and calls libatomic for the second.
+static _Atomic struct pair {
+    long words[2];
+} pair;
+static _Atomic struct triple {
+    long words[3];
+} triple;
+
+static void publish_wide(void *unused)
+{
+    value = 1;
+    pair = (struct pair){{1, 1}};
+    struct triple old = atomic_exchange(&triple, ((struct triple){{0, 0, 2}}));
+    if (atomic_compare_exchange_strong(&triple, &old, old) ||
+        !atomic_compare_exchange_strong(&triple, &old, ((struct triple){{1}})))
+        abort();
+}
+
+static void read_after_pair(void *unused)
+{
+    struct pair now = pair;
+    SHOW(now.words[1] == 1 ? value : 0);
+}
+
+static void read_after_triple(void *unused)
+{
+    struct triple now = triple;
+    SHOW(now.words[0] == 1 ? value : 0);
+}
+
 static void read_if_flagged(void *unused)
 {
     SHOW(is_flagged ? value : 0);
@@ -428,6 +458,8 @@ static const struct racing_pair pairs[] = {
     {"packed", pack_text, write_text},
     {"appended", append, append},
     {"atomic_flag", publish, read_if_ready},
+    {"atomic_pair", publish_wide, read_after_pair},
+    {"atomic_triple", publish_wide, read_after_triple},
     {"volatile_flag", publish, read_if_flagged},
     {"volatile_counter", count_unlocked, count_locked},
     {"locked_counter", count_locked, count_locked},
