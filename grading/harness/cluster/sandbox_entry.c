@@ -225,10 +225,8 @@ static char **clean_environment(void)
         "TMPDIR",        "LAB_LOG",      "ASAN_OPTIONS",
         "UBSAN_OPTIONS", "TSAN_OPTIONS", "LAB_TIME_SCALE"};
     const size_t count = sizeof names / sizeof *names;
-    char **env = xcalloc(count + 2, sizeof *env);
+    char **env = xcalloc(count + 1, sizeof *env);
     size_t used = 0;
-    // A build for coverage would write its counts into the node's directory.
-    env[used++] = xstrdup("LLVM_PROFILE_FILE=/dev/null");
     for (size_t i = 0; i < count; i++)
         if (getenv(names[i]) != NULL)
             env[used++] = xasprintf("%s=%s", names[i], getenv(names[i]));

@@ -1,14 +1,11 @@
 #!/bin/sh
-# coverage.sh - which lines the tests have run: clang counts, lcov draws.
+# coverage.sh - which lines the tests have run: gcov counts, lcov draws.
 #
 #   coverage.sh draw FOLDER [LAB [STATUS]]
 #       draws what a test run in VARIANT=coverage has counted in FOLDER/raw;
 #       STATUS is the exit status of that run
 #
-# The counters are mapped into files: they survive SIGKILL, and all processes of
-# a program add to the same file (%m%c in LLVM_PROFILE_FILE). Nodes inherit that
-# from the process that starts them. Files are not opened once a process has
-# become another user; what it does from then on is not counted.
+# The counters are mapped into files, so they survive SIGKILL (counters.h).
 #
 # Writes FOLDER/html/index.html, with branches; FOLDER/unreached.txt, the lines
 # that no test reaches; FOLDER/lines.info, for other tools. Generated code,
@@ -28,8 +25,8 @@ quiet() { # COMMAND...
 }
 
 # lcov or genhtml with branches, which versions 1 and 2 call differently. Only
-# version 2 stops at a pattern that matches no file, and at a line that has not
-# run though clang has counted a branch of it.
+# version 2 stops at a pattern that matches no file, and at counts that do not add
+# up, as in a function that was killed, or that a search has resumed many times.
 with_branches() { # PROGRAM ARGUMENT...
     program=$1
     shift
@@ -37,32 +34,33 @@ with_branches() { # PROGRAM ARGUMENT...
     *' version 1.'*) set -- --rc lcov_branch_coverage=1 "$@" ;;
     *)
         set -- --branch-coverage \
-            --ignore-errors empty,inconsistent,unused "$@"
+            --ignore-errors empty,inconsistent,mismatch,negative,unused "$@"
         ;;
     esac
     quiet "$program" "$@"
 }
 
+# Only the compiler's own gcov reads its data. It has the name of the real compiler,
+# which a script or ccache may stand for, with "gcov" in place of "gcc".
+gcov_program() {
+    $("$(dirname "$0")/../../make/compiler") -v 2>&1 |
+        sed -n 's/^COLLECT_GCC=\(.*\)gcc/\1gcov/p'
+}
+
 count() {
-    [ -n "$(find "$folder/raw" -name '*.profraw')" ] || return 0
-    quiet llvm-profdata merge -sparse -o "$folder/all.profdata" \
-        "$folder"/raw/*.profraw
-    # An ELF file each: programs, and tests for what they are linked with.
-    find "$folder/bin" "$folder/sim" "$folder/tests" -type f -perm -u+x \
-        2>/dev/null | LC_ALL=C sort | sed 's/^/-object=/' >"$folder/objects"
-    # The objects name the directory in which they were built, which may have been renamed.
-    # shellcheck disable=SC2046 # a list of words
-    quiet llvm-cov export -format=lcov -instr-profile="$folder/all.profdata" \
-        -compilation-dir="$PWD" $(cat "$folder/objects") >"$folder/all.info"
-    # An inline function of a header is one, though each FILE.c: has its own.
-    # clang derives counts by subtraction: where a function has returned twice
-    # (fork), a line that has not run gets 2^64 - 1 or so.
-    sed -i -e 's/^\(FN[^,]*,\).*:/\1/' \
-        -e '/^\(BR\)\?DA:/s/,[0-9]\{19,\}$/,0/' "$folder/all.info"
+    [ -n "$(find "$folder/raw" -name '*.counts')" ] || return 0
+    find "$folder" -name '*.gcda' -delete
+    "$folder/write-gcda" "$folder"/raw/*.counts
+    # Reading takes time, so drop the objects that the report leaves out.
+    find "$folder" -name '*.gcda' \( -path "$folder/gen/*" -o -path "$folder/*/tests/*" \
+        -o ! -path "$folder/${lab:+lab$lab-}*" \) -delete
+    [ -n "$(find "$folder" -name '*.gcda')" ] || return 0
+    with_branches lcov --capture --gcov-tool "$(gcov_program)" --directory "$folder" \
+        --output-file "$folder/all.info" >/dev/null
     set -- "$PWD/common/*" "$PWD/grading/*" "$PWD/lab*"
     [ -z "$lab" ] || set -- "$PWD/lab$lab-*"
     with_branches lcov --remove "$folder/all.info" "$PWD/*/tests/*" \
-        "$PWD/grading/harness/coverage/*" "$PWD/common/runtime/sim/race/*" \
+        "$PWD/common/runtime/sim/race/*" \
         --output-file "$folder/tested.info" >/dev/null
     with_branches lcov --extract "$folder/tested.info" "$@" \
         --output-file "$folder/lines.info" >/dev/null

@@ -381,7 +381,6 @@ static int run_victims(const char *tool, const char *name,
     // reach it. T selects tests by name, and `tool` can use $self.
     char *command = xasprintf(
         "self=\"%s\"; env -i PATH=\"$PATH\" TMPDIR=\"$TMPDIR\" SWARM_VICTIMS=1 "
-        "LLVM_PROFILE_FILE=\"$LLVM_PROFILE_FILE\" "
         "LAB_TIME_SCALE=\"$LAB_TIME_SCALE\" SEED=1 T='%s' %s \"$self\" 2>&1",
         self, name, tool);
     FILE *in = popen(command, "re");
