@@ -4,16 +4,15 @@
 #     docker run --rm -it --init -v "$PWD:/course" course make test
 #
 # Editors that know dev containers read devcontainer.json. The same steps as on
-# any Debian: git, make, and what grading/make/deps.list names. MARK=staff
+# any Debian: what grading/make/deps.list names. MARK=staff
 # installs what grading needs as well; `make test-samples` would do it later.
 #
-# Not Debian 12: on arm64, as on a Mac, its sanitizer is too slow to look for leaks.
-FROM debian:13
+# The image is Debian 13 with GCC 16, git and make.
+FROM gcc:16
 
 ARG MARK=student
-RUN apt-get update && \
-    apt-get install -y --no-install-recommends ca-certificates git make
-COPY grading/make/deps.sh grading/make/deps.list grading/make/quietly /opt/course/
+COPY grading/make/deps.sh grading/make/deps.list grading/make/quietly \
+    grading/make/compiler grading/make/conda.sh /opt/course/
 RUN sh /opt/course/deps.sh install "$MARK"
 
 WORKDIR /course

@@ -18,6 +18,8 @@ from grading.support import processors, suites
 
 NATIVE = os.uname().machine
 MACHINES = sorted({"x86_64", "aarch64", NATIVE})
+# No GCC 16 for another processor is packaged for Debian 12. flags.mk starts this one.
+CROSS_COMPILER = "clang-22"
 
 # These add to the flags in flags.mk. The headers of protobuf-c and uthash are the
 # same for all processors. Fortified calls may need the newer C library of the
@@ -34,7 +36,6 @@ JUDGE = re.compile(r"lab[^/]*/(\w+/)?tests/[^/]*_(rules|facts|moves)\.c")
 ASSERT_H = """#include <stdlib.h>
 #undef assert
 #define assert(condition) ((condition) ? (void)0 : abort())
-#define static_assert _Static_assert
 """
 
 
@@ -50,28 +51,22 @@ def tool(program: str, machine: str) -> str:
     return program if machine == NATIVE else f"{machine}-linux-gnu-{program}"
 
 
+def headers_of(machine: str) -> Path:
+    """The headers of Debian's C library for another processor."""
+    return Path(f"/usr/{machine}-linux-gnu/include")
+
+
 @functools.cache
 def machines() -> list[str]:
-    """The processors for which a compiler and a C library are installed."""
+    """The processors for which the tools and a C library are installed."""
     return [
         machine
         for machine in MACHINES
         if machine == NATIVE
-        or shutil.which(tool("gcc", machine))
-        and subprocess.run(
-            [tool("gcc", machine), "-E", "-include", "stdio.h", "-"],
-            input=b"",
-            capture_output=True,
-        ).returncode
-        == 0
+        or shutil.which(CROSS_COMPILER)
+        and shutil.which(tool("ar", machine))
+        and (headers_of(machine) / "stdio.h").exists()
     ]
-
-
-@functools.cache
-def gcc_version() -> str:
-    """The major version of this machine's gcc."""
-    printed = subprocess.check_output(["gcc", "-dumpversion"], text=True)
-    return printed.strip().partition(".")[0]
 
 
 def pack(objects: list[str], base: str, machine: str) -> bytes:
@@ -96,8 +91,11 @@ def archives(objects: dict[str, list[str]], base: str, flags: str) -> dict[str, 
     made = {}
     # Native first: the first make tests its compiler with the libraries here.
     for machine in sorted(machines(), key=lambda other: other != NATIVE):
-        compiler = tool("gcc", machine)
-        out = "build/release" + ("" if machine == NATIVE else f"-{compiler}")
+        out, settings = "build/release", [f"CPPFLAGS={CPPFLAGS}"]
+        if machine != NATIVE:
+            out += f"-{machine}"
+            headers = f"-nostdlibinc -isystem {headers_of(machine)}"
+            settings = [f"OTHER_MACHINE={machine}", f"CPPFLAGS={CPPFLAGS} {headers}"]
         paths = {
             directory: [f"{out}/{path}" for path in each]
             for directory, each in objects.items()
@@ -106,8 +104,7 @@ def archives(objects: dict[str, list[str]], base: str, flags: str) -> dict[str, 
             [
                 *(path for each in paths.values() for path in each),
                 "VARIANT=release",
-                f"CC={compiler}",
-                f"CPPFLAGS={CPPFLAGS}",
+                *settings,
                 f"CFLAGS={flags}",
             ],
             f"{base}/log",

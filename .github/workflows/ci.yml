@@ -9,13 +9,14 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: debian:12
+      # Debian 12. With its micromamba, make installs GCC 16, also for the bare systems.
+      image: mambaorg/micromamba:debian12
       # The tests create namespaces and mounts, and need an init to reap orphans.
-      options: --privileged --init
+      options: --privileged --init --user root
     steps:
       # Without git, the next step would download the files but no history.
       - run: apt-get update && apt-get install -y git ca-certificates
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the tests build earlier releases
           persist-credentials: false

@@ -1,4 +1,4 @@
-"""`grade export LAB similar`: writes students' code for the checkers JPlag and Dolos.
+"""`grade export LAB similar`: writes students' code for a checker such as Dolos.
 
     export/similar/students/NAME/...         a directory for each student
                    students/known+NAME/...   for each earlier or public solution
@@ -6,7 +6,7 @@
                    base.c                    for Dolos: those files in one
                    info.csv                  for Dolos: who wrote which file, when
 
-Both tools run locally and only report similarities; the instructor decides.
+Dolos runs locally and only reports similarities; the instructor decides.
 """
 import csv
 import io

@@ -283,8 +283,7 @@ COMMANDS = {
                 help="the format. canvas, moodle, brightspace, blackboard and ilias "
                 "write points and reports to import into that LMS, and need its "
                 "roster. gradescope, junit and github write test results. "
-                "similar writes the code for the similarity checkers JPlag and "
-                "Dolos",
+                "similar writes the code for the similarity checker Dolos",
             ),
             *(COLUMN, ROSTER, REVEAL),
         ),

@@ -6,8 +6,9 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
+    container: gcc:16
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: make deps-student
       - run: make test LAB=@NUMBER@

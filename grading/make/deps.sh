@@ -10,9 +10,9 @@
 #
 # grading/make/deps.list says what is needed and how to see that it is there: a
 # command in PATH, a header that the compiler finds, a pkg-config that knows a
-# library, the C library of a compiler, or the library that clang needs for
-# -fsanitize=fuzzer. Only these are asked, at each call: about 10 ms, and a
-# package that was removed is noticed.
+# library, a shared library, a processor's C library, or the library that clang
+# needs for -fsanitize=fuzzer. Only these are asked, at each call: about 10 ms, and
+# a package that was removed is noticed. `student` includes the compiler.
 #
 # Programs of another distribution (Anaconda, Homebrew) may be the first in PATH.
 # They know its libraries and not what is installed here.
@@ -23,7 +23,7 @@ set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
 shipped=$here/../../third-party # headers that come with a handout
-compiler=${CC:-gcc} # may have options
+compiler=$("$here/compiler") # may have options
 
 run_compiler() { # ARGUMENT...
     $compiler -idirafter "$shipped" "$@"
@@ -51,7 +51,11 @@ present() { # KIND WHAT
             PATH=/usr/bin:$PATH python3 -c "import $2" 2>/dev/null
         ;;
     theme) [ -d "/usr/share/mkdocs/themes/$2" ] || present module "$2" ;;
-    libc) "$2" -E -include stdio.h - </dev/null >/dev/null 2>&1 ;;
+    library) # A node's sandbox has only the system's, and not those beside a compiler.
+        set -- /usr/lib*/"$2" /usr/lib/*/"$2"
+        [ -e "$1" ] || [ -e "$2" ] || [ -n "${COURSE_CONDA:-}" ]
+        ;;
+    libc) [ "$2" = "$(uname -m)" ] || [ -e "/usr/$2-linux-gnu/include/stdio.h" ] ;;
     knows) [ -x /usr/bin/pkg-config ] || library --exists "$2" ;;
     fuzzer)
         set -- "$("$2" -print-resource-dir 2>/dev/null)"/lib/*/libclang_rt.fuzzer*
@@ -69,38 +73,31 @@ missing() { # "MARK-OR-PACKAGE ..."
         case $package in '' | '#'*) continue ;; esac
         case " $1 " in
         *" $mark "* | *" $package "*)
-            present "$kind" "$what" || printf ' %s' "$package"
+            present "$kind" "$what" || echo "$package"
             ;;
         esac
-    done <"$here/deps.list"
+    done <"$here/deps.list" | awk '!seen[$0]++ { printf " %s", $0 }'
 }
 
 # Debian's name stands in where deps.list has no other.
 renamed() { # COLUMN " PACKAGE ..."
     awk -v column="$1" -v wanted="$2 " 'NF && index(wanted, " " $1 " ") {
         name = $column == "" ? $1 : $column
-        sub(/[|].*/, "", name)
         if (!seen[name]++) printf " %s", name
     }' "$here/deps.list"
 }
 
-# The names by which this system knows the packages. apt-get installs nothing if it
-# does not know one of them. One call asks for all, since a call can take seconds.
-known() { # " PACKAGE|OTHER-NAME ..."
-    # shellcheck disable=SC2046 # a list of words
-    policy=$(LC_ALL=C apt-cache policy gcc $(echo "$1" | tr '|' ' ') 2>/dev/null) || :
-    for names in $1; do
-        found=
-        for name in $(echo "$names" | tr '|' ' '); do
-            [ -n "$found" ] || ! echo "$policy" | grep -qxF "$name:" || found=$name
-        done
-        if ! echo "$policy" | grep -q ' Packages$'; then
-            found=${names%%|*} # before the first `apt-get update`
-        fi
-        if [ -n "$found" ]; then
-            printf ' %s' "$found"
+# The packages that this system has: apt-get installs nothing if it does not know one of
+# them. One call asks for all, since a call can take seconds.
+known() { # " PACKAGE ..."
+    # shellcheck disable=SC2086 # a list of words
+    policy=$(LC_ALL=C apt-cache policy gcc $1 2>/dev/null) || :
+    for name in $1; do
+        # Before the first `apt-get update`, it knows only the installed ones.
+        if echo "$policy" | grep -qxF "$name:" || ! echo "$policy" | grep -q ' Packages$'; then
+            printf ' %s' "$name"
         else
-            echo "This system has no package $names." >&2
+            echo "This system has no package $name." >&2
         fi
     done
 }
@@ -132,7 +129,6 @@ advise() { # " PACKAGE ..."
 
 briefly() { # " PACKAGE ..."
     echo "$1" | awk -v most=10 '{
-        gsub(/[|][^ ]*/, "")
         for (i = 1; i <= NF && i <= most; i++) printf " %s", $i
         if (NF > most) printf " and %d more", NF - most
     }'
@@ -170,7 +166,7 @@ try_programs() { # DIRECTORY
             echo "    $program: $(command -v "${program%% *}" || echo not found)"
         done
         echo "If one belongs to another distribution (Anaconda, Homebrew), type"
-        echo "    PATH=/usr/bin:\$PATH make CC=gcc"
+        echo "    PATH=/usr/bin:\$PATH make"
     } >&2
     return 1
 }
@@ -192,15 +188,17 @@ goal=${2:-staff}
 case $1,$goal in
 install,student) needed='student debugging' ;;
 install,staff)
-    needed='student debugging clang sanitizers coverage grading pytest lint staff cross'
+    needed='student debugging fuzzing coverage grading pytest lint staff cross'
     ;;
 *) needed=$goal ;;
 esac
+optional=
+case " $needed " in *" student "*)
+    "$here/compiler" ensure
+    optional=debugging # with gdb, a failed test says more
+    ;;
+esac
 if [ -n "$(missing "$needed")" ]; then
-    case " $needed " in
-    *" student "*) optional=debugging ;; # with gdb, a failed test says more
-    *) optional= ;;
-    esac
     install_packages "$(missing "$needed $optional")"
     packages=$(missing "$needed")
     if [ -n "$packages" ]; then

@@ -8,14 +8,6 @@
 PORTABLE_OPTIONS := verify_asan_link_order=0
 TRY_SANITIZER     = grading/make/try-sanitizer $(@D) $(CC) $(SANITIZERS) $(FIXED_ADDRESS)
 
-# clang's sanitizer needs a program that finds source lines. Debian's build knows only
-# the path of llvm-symbolizer, so it must be told of a substitute.
-ifeq ($(findstring clang,$(CC)),clang)
-ifeq ($(ASAN_SYMBOLIZER_PATH)$(shell command -v llvm-symbolizer),)
-export ASAN_SYMBOLIZER_PATH := $(shell command -v addr2line)
-endif
-endif
-
 # --- The memory check, whose runs ignore the user's settings ---
 
 # Only a recipe may use this, since the trial must have ended.
@@ -24,9 +16,6 @@ CAN_SANITIZE = $(if $(file <$(CHECKED)/no-memory-check),,1)
 test: $(if $(CHECKS),$(CHECKED)/try-sanitizer)
 points: $(CHECKED)/try-sanitizer
 $(CHECKED)/try-sanitizer: FORCE | $(READY)
-ifeq ($(filter clang,$(CC)) $(COMMANDS),clang points) # worth installing, if that is allowed
-	@grading/make/deps.sh ensure sanitizers 2>/dev/null || true
-endif
 	@LD_PRELOAD= LSAN_OPTIONS= ASAN_OPTIONS=$(PORTABLE_OPTIONS) $(TRY_SANITIZER) || true
 
 # --- Variants in which all code has the sanitizer ---

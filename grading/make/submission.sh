@@ -11,7 +11,7 @@
 #
 # The build stays in BUILD/debug-submission, so that the next run compiles only what was
 # edited. It is reused only after a run that came to a verdict, and only with the same
-# handout, compiler, search paths and names of files, whose effects make cannot see.
+# handout, search paths and names of files, whose effects make cannot see.
 set -eu
 kept=${BUILD:-build}/debug-submission
 
@@ -148,10 +148,9 @@ gzip -t <grading/make/originals.bin ||
     unchecked "copy grading/make/originals.bin from the handout"
 tar -xzf grading/make/originals.bin -C "$scratch" 2>/dev/null || unchecked "$full"
 tar -xmzf "$archive" -C "$scratch" || unchecked "$full"
-# Clear the caller's settings. CC is kept only if gcc is not installed.
+# Clear the caller's settings. make has put the course's compiler into CC.
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD VARIANT WERROR WITHOUT SIM T
 unset CPPFLAGS CFLAGS LDFLAGS
-if command -v gcc >/dev/null; then unset CC; fi
 
 tree=$kept/lab$lab
 full="there is no room in ${kept%/*} or in ${scratch%/*}"
@@ -163,7 +162,6 @@ flock -n 8 2>/dev/null || [ $? != 1 ] ||
 {
     cksum MANIFEST grading/make/originals.bin
     sort "$scratch/list"
-    ${CC:-gcc} --version || true
     echo "${CPATH-}:${C_INCLUDE_PATH-}:${LIBRARY_PATH-}"
 } >"$scratch/basis" 2>&1
 cmp -s "$scratch/basis" "$kept/basis" || rm -rf "$kept"
@@ -201,12 +199,13 @@ if [ -z "$gcc" ] || [ -z "$glibc" ]; then
     unchecked "it builds, but MANIFEST is not the handout's"
 fi
 files=$(xargs <"$scratch/list")
-too_new=$(make -s -C "$tree" too-new "OLDER_GCC=$gcc" "FILES=$files" V=1) ||
-    unchecked "it builds, but cannot be checked for gcc $gcc"
-if [ -n "$too_new" ]; then
-    printf '%s\n' "$too_new" >&2
-    fail "it does not build with gcc $gcc, which your instructor's system has. \
-Write these lines without the newer features"
+beyond=$(LC_ALL=C make -s -C "$tree" beyond-c23 "FILES=$files" V=1) ||
+    unchecked "it builds, but cannot be checked for C23"
+if [ -n "$beyond" ]; then
+    printf '%s\n' 'These lines use the standard after C23:' "$beyond" >&2
+    [ "$($(grading/make/compiler) -dumpfullversion | cut -d . -f 1)" -le "$gcc" ] ||
+        unchecked "your instructor's GCC $gcc is older than yours, and may reject these \
+lines. Write them in C23"
 fi
 missing=$(cd "$tree" && xargs grading/make/newer-libc missing "$glibc" build/debug* \
     <"$scratch/list") || unchecked "it builds, but its calls cannot be listed"

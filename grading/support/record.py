@@ -127,7 +127,7 @@ def rows(path):
 
 # --- what has passed on this machine -----------------------------------------
 
-COMPILERS = ("gcc", "clang", "ld", "make", "protoc-c", "python3", "bwrap")
+COMPILERS = ("gcc", "clang-22", "ld", "make", "protoc-c", "python3", "bwrap")
 SETTINGS = re.compile(r"(LAB|GRADE|LINEAR|.*SAN)_\w+|LD_\w+|PYTHONPATH")
 
 

@@ -11,11 +11,12 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from grading.commands import to_type
-from grading.commands.term import course_sources, editions
+from grading.commands.term import course_sources, editions, handout_files
 from grading.commands.term.editions import Edition
 from grading.gradebook.settings.late_rules import SETTINGS
 from grading.gradebook.settings.term_settings import FILE, Term
 from grading.gradebook.settings.toml_table import parse_toml
+from grading.grader.intake.lab_releases import gcc_in
 from grading.grader.intake.own_grader import OwnGrader, Place
 from grading.support import workbench
 
@@ -60,6 +61,12 @@ class StoredGrader(OwnGrader):
 
     def operand(self, assignment: str) -> str:
         return self.deadline_name
+
+    def gcc_version(self) -> int:
+        path = self.term.directory / f"handouts/lab{self.edition.name}.tar.gz"
+        if not path.exists():
+            return 0
+        return gcc_in(handout_files.unpack(path.read_bytes())["MANIFEST"].decode())
 
     def copy_term(self, scratch: Path, recorded: list[Edition]) -> None:
         """Makes `scratch` a term that has handed out the `recorded` editions."""

@@ -16,7 +16,7 @@ from grading.grader.intake import lab_releases
 from grading.grader.intake.lab_releases import TOP, OtherLab, Releases
 from grading.grader.intake.own_grader import OwnGrader
 from grading.results import results
-from grading.support import version, workbench
+from grading.support import storage, suites, version, workbench
 
 pytestmark = pytest.mark.slow
 
@@ -115,6 +115,18 @@ def test_late_work_gets_the_points_of_the_release_that_was_handed_out(scratch):
     failed = next(t for t, one in stored["cy"].outcomes.items() if one.word == "fail")
     said = grade(TOP, "replay", "cy", failed, *in_term)
     assert "graded: unsolved; now: unsolved" in said
+
+
+@pytest.mark.parametrize("wanted", [0, 98, 99])
+def test_a_lab_keeps_the_gcc_of_its_handout(scratch, monkeypatch, wanted):
+    """Only version 99 is installed, and it is the last in PATH."""
+    storage.write_whole(f"{scratch}/gcc", b"#!/bin/sh\necho 99\n", 0o755)
+    monkeypatch.setenv("PATH", f"{os.environ['PATH']}:{scratch}")
+    monkeypatch.setattr(OwnGrader, "gcc_version", lambda _: wanted)
+    # That grader sorts PATH again.
+    path = suites.system_first(OwnGrader(TOP, "", "").environment()["PATH"])
+    is_kept = os.path.samefile(shutil.which("gcc", path=path), f"{scratch}/gcc")
+    assert is_kept == (wanted == 99)
 
 
 def test_a_handout_of_the_last_release_needs_its_own_grader(scratch):

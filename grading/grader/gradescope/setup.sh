@@ -7,6 +7,9 @@ if ! make --version || ! /usr/bin/python3 -c 'import charset_normalizer, tomli, 
     apt-get update
     apt-get install -y make python3 python3-charset-normalizer python3-tomli python3-yaml
 fi
+# With this micromamba, make installs GCC if the image's is too old.
+chmod +x tools/micromamba
+export COURSE_TOOLS="$PWD/tools" MAMBA_EXE="$PWD/tools/micromamba"
 rm -rf tree
 mkdir tree
 tar -xzf handout.tar.gz -C tree --strip-components=1

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from grading.grader.sandbox import gcc, solutions
-from grading.support import findings, suites, terminal
+from grading.support import compiler, findings, suites, terminal
 from grading.support.errors import Fatal
 from handout.labs import TOP
 
@@ -78,13 +78,30 @@ class OwnGrader:
         return dict(pickle.loads(process.stdout))
 
     def environment(self, **settings: str) -> dict[str, str]:
-        """Returns the environment of its commands. If its sandbox shows only /usr, it
-        gets the distribution's gcc."""
+        """Returns the environment of its commands."""
         environment: dict[str, str] = suites.environment(**settings)
-        shows_gcc = Path(self.root, os.path.relpath(gcc.__file__, TOP)).exists()
-        if gcc.outside_directories() and not shows_gcc:
-            environment["PATH"] = f"/usr/bin:{environment['PATH']}"
+        if directory := self.gcc_directory(environment["PATH"]):
+            environment["PATH"] = f"{directory}:{environment['PATH']}"
         return environment
+
+    def gcc_version(self) -> int:
+        """Returns the version of the gcc that has made the handout, or 0."""
+        return 0
+
+    def gcc_directory(self, search_path: str) -> str:
+        """Returns the directory of the gcc that the lab keeps, or "" for the first one
+        in PATH. These graders move /usr to the front of PATH, so it begins there."""
+        if not Path(self.root, os.path.relpath(gcc.__file__, TOP)).exists():
+            return "/usr/bin" if gcc.directories_of("gcc") else ""  # it shows only /usr
+        wanted = self.gcc_version()
+        if wanted in (0, compiler.version_of("gcc")):
+            return ""
+        ours = os.path.dirname(compiler.ensure())
+        for directory in *compiler.without_ccache(search_path), ours:
+            if compiler.version_of(f"{directory}/gcc") == wanted:
+                is_in_usr = directory.startswith("/usr/")
+                return directory if is_in_usr else f"/usr/..{directory}"
+        return ""
 
     def run(self, words: Sequence[str], cwd: Path, shows_output: bool = False) -> int:
         """Runs one of its commands, and returns the exit status, 0 or 1. Raises Fatal

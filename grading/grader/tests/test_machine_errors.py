@@ -15,7 +15,7 @@ from grading.grader.judging import conditions, symbol_check, trees
 from grading.grader.sandbox.bubblewrap import Sandbox
 from grading.grader.tests import archive_builders
 from grading.grader.tests.builders import ONE, error_of
-from grading.support import disk_space, findings, record, storage, suites
+from grading.support import compiler, disk_space, findings, record, storage, suites
 
 
 def failing(number: int):
@@ -74,17 +74,17 @@ def test_a_killed_git_does_not_deny_a_release(place, monkeypatch):
 def hide_program(name, place, monkeypatch):
     """Leaves in PATH only a directory with links to all other programs, except
     apt-get: nothing is to be installed."""
-    for program in {*os.listdir("/usr/bin")} - {name, "apt-get"}:
+    os.symlink(compiler.path(), f"{place}/gcc")
+    for program in {*os.listdir("/usr/bin")} - {name, "apt-get", "gcc"}:
         os.symlink(f"/usr/bin/{program}", f"{place}/{program}")
     monkeypatch.setenv("PATH", place)
 
 
-@pytest.mark.parametrize("name", ["gcc", "make"])
-def test_a_missing_package_is_named_before_a_build(place, lab, monkeypatch, name):
-    hide_program(name, place, monkeypatch)
+def test_a_missing_package_is_named_before_a_build(place, lab, monkeypatch):
+    hide_program("make", place, monkeypatch)
     monkeypatch.setattr(trees, "expect_packages", trees.expect_packages.__wrapped__)
     why = error_of(trees.Course, lab, f"{place}/course", 1)
-    assert f"Missing: {name}\n" in why and "with-conda" not in why
+    assert "Missing: make\n" in why and "with-conda" not in why
     assert not os.path.exists(f"{place}/course")
 
 

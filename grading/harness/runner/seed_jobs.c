@@ -66,7 +66,7 @@ static void plan_turns(struct run *run)
         random_count += has_random_faults(run->tests[i]);
     bool has_extra = random_count > 0 && random_count < count;
     size_t spacing = 1;
-    if (has_extra) // with `?:`, gcc 14.2 divides even if random_count is 0
+    if (has_extra)
         spacing += count / (random_count * EXTRA_TURNS);
     size_t next = 0; // where the search for a test with random faults goes on
     for (size_t i = 0; i < count; i++) {

@@ -8,6 +8,8 @@
 DIR     := lab0-echo
 PROGRAM := lab0
 FLAGS   := -gdwarf-4 -Wall -Wextra -Wno-unused-parameter -Iout -I.
+FIND_CC := $(shell pkg-config --variable=datadir course)/compiler
+CC      := $(shell $(FIND_CC) ensure && $(FIND_CC) || echo false)
 BIN     := $(shell pkg-config --variable=bindir course)
 PROTO   := $(patsubst %.proto,out/%.pb-c.c,$(wildcard $(DIR)/*.proto))
 SOURCES := $(PROTO) $(wildcard $(DIR)/*.c $(DIR)/*.h)

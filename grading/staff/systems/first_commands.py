@@ -34,9 +34,19 @@ STEER = "sed -u '/open http:/q9' <(make steer T=search 2>&1); [ $? = 9 ]"
 # Nothing is written yet, so the tests fail. A student needs no clang.
 UNSOLVED = (
     "make test | tee log; grep -qx 'points  all     0 of 100' log"
-    " && ! grep ' FAILED ' log && [ ! -e /usr/bin/clang ]"
+    " && ! grep ' FAILED ' log && ! ls /usr/bin/clang*"
 )
 HANDOUT = Command("handout", UNSOLVED, "lab1/lab1-mapreduce", ("1",))
+
+# The script `debian` says where these are.
+NO_GCC = "rm -r /usr/local/bin/gcc /opt/gcc-*"
+MICROMAMBA = "PATH=$PATH:/opt"
+WITH_MICROMAMBA = Command("micromamba", f"{NO_GCC} && {MICROMAMBA} make demo")
+WITHOUT_COMPILER = Command(
+    "no-compiler",
+    f"{NO_GCC} && timeout 10 make demo >../log 2>&1; [ $? = 2 ]"
+    " && cat ../log && grep -q 'needs GCC 16' ../log && ! grep -q installing ../log",
+)
 
 STUDENTS = [
     of_student("all"),
@@ -81,7 +91,7 @@ INSTRUCTORS = [
     in_tree("handout-check", "LAB=0 BRIEF=1"),
     in_tree("texts", "LAB=0"),
     in_tree("site", "LAB=0"),
-    in_tree("gradescope", "LAB=1"),
+    Command("gradescope", f"{MICROMAMBA} make gradescope LAB=1"),
     in_tree("new-lab", "LAB=6 NAME=locks"),
     in_tree("install"),
     in_tree("uninstall"),

@@ -130,7 +130,7 @@ test_each_header_compiles_by_itself() {
     mapfile -t headers < <(find "$prefix/include" -name '*.h')
     read -ra flags < <(pkg-config --cflags course-harness)
     [ "${#headers[@]}" -gt 50 ] &&
-        gcc -Wall -Werror -fsyntax-only -x c "${flags[@]}" "${headers[@]}"
+        "$(grading/make/compiler)" -Wall -Werror -fsyntax-only -x c "${flags[@]}" "${headers[@]}"
 }
 
 test_bash_completes_options_and_commands() {

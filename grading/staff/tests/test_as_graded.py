@@ -10,8 +10,8 @@ from grading.grader.intake import intake
 from grading.grader.intake.lab_releases import Lab
 from grading.staff.samples import solutions
 from grading.staff.tests.builders import run
-from grading.support import record, workbench
-from handout import assignments, prebuilt, tree
+from grading.support import compiler, record, workbench
+from handout import assignments, tree
 
 pytestmark = pytest.mark.slow
 
@@ -135,18 +135,15 @@ def test_a_renamed_file_is_not_handed_in(top):
 
 
 @pytest.mark.long
-def test_code_that_the_handouts_gcc_lacks_is_not_handed_in(top):
-    replace(top / "MANIFEST", f"gcc {prebuilt.gcc_version()}\n".encode(), b"gcc 11\n")
-    (top / "lab1-mapreduce/room.h").write_text(
-        "static inline long room(void *p)\n"
-        "{ return __builtin_dynamic_object_size(p, 0); }\n"
-    )
-    include(top, "room.h")
+def test_code_of_the_next_standard_is_named(top):
+    (top / "lab1-mapreduce/mode.h").write_text("\nenum { MODE = 0o644 };\n")
+    include(top, "mode.h")
     succeeds, said = make(top, "submission")
-    assert not succeeds and "hand it in" not in said
-    assert re.findall(r".* needs gcc .*", said) == [
-        "lab1-mapreduce/room.h:2: __builtin_dynamic_object_size needs gcc 12"
-    ]
+    assert succeeds and re.search(r"after C23:\nlab1-mapreduce/mode.h:2:", said)
+
+    replace(top / "MANIFEST", f"gcc {compiler.version()}\n".encode(), b"gcc 15\n")
+    succeeds, said = make(top, "submission")
+    assert not succeeds and "hand it in" not in said and "GCC 15 is older" in said
 
 
 def test_a_provided_file_that_comes_back_with_its_old_date_is_compiled(top):

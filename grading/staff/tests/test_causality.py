@@ -11,6 +11,8 @@ import subprocess
 
 import pytest
 
+from grading.support import compiler
+
 pytestmark = pytest.mark.slow
 LENGTH, DRAWN = (4, 30000) if os.environ.get("ALL_HISTORIES") else (3, 1000)
 UNKNOWN, DONE, BEHIND = range(3)
@@ -49,7 +51,7 @@ class Anomaly(C.Structure):
 def library(scratch):
     subprocess.run(
         [
-            "gcc",
+            compiler.path(),
             "-shared",
             "-fPIC",
             "-D_GNU_SOURCE",

@@ -19,9 +19,7 @@ DATA = Path(__file__).parent / "data/crashes"
 SOURCE = (DATA / "mistakes.c.in").read_text().splitlines()
 FILE = "lab0-echo/mistakes.c"
 BUILDS = {
-    "debug": ["CC=gcc", "VARIANT=debug"],
-    "debug-clang": ["CC=clang", "VARIANT=debug"],
-    "release-clang": ["CC=clang", "VARIANT=release"],
+    "debug": ["VARIANT=debug"],
     "release-ubuntu-gcc": ["CC=grading/staff/systems/ubuntu-gcc", "VARIANT=release"],
 }
 PROGRAMS = {

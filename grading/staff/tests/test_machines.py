@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from grading.staff.tests.builders import copy_tree, run
-from grading.support import suites, workbench
+from grading.support import compiler, suites, workbench
 
 pytestmark = pytest.mark.slow
 DATA = Path(__file__).parent / "data/machines"
@@ -53,13 +53,14 @@ class Machine:
         path = suites.environment()["PATH"]
         wrapper = self.place / "gcc"
         wrapper.write_text(
-            f"#!/bin/sh\nPATH='{path}'\n"
+            f"#!/bin/sh\nPATH='{path}' gcc=$(CC= {compiler.SCRIPT})\n"
             'case " $* " in *" -c "* | *" -shared "*) ;;\n'
-            f'*" -fsanitize=address"*) exec gcc "$@" {options} ;; esac\n'
-            'exec gcc "$@"\n'
+            f'*" -fsanitize=address"*) exec $gcc "$@" {options} ;; esac\n'
+            'exec $gcc "$@"\n'
         )
         wrapper.chmod(0o755)
         self.environment["PATH"] = f"{self.place}{os.pathsep}{path}"
+        self.environment["CC"] = ""
 
     def remove_libasan(self):
         """On Fedora, gcc has a linker script, and the library is in another package."""
@@ -125,20 +126,6 @@ def test_the_points_are_final(machine):
     with_wide_addresses(machine)
     with_a_preloaded_library(machine)
     assert machine.make(*POINTS)[0] == 0
-
-
-@pytest.mark.long
-def test_clang_names_the_line_in_a_node(machine):
-    machine.expect_overflow_found("test", "CC=clang", *IN_A_NODE)
-
-
-@pytest.mark.long
-def test_clang_names_the_line_without_llvm_symbolizer(machine):
-    symbolizer = os.path.realpath(shutil.which("llvm-symbolizer"))
-    hiding = "--ro-bind", os.devnull, symbolizer
-    machine.prefix = "bwrap", "--dev-bind", "/", "/", *hiding
-    machine.expect_overflow_found(*STEP, "CC=clang")
-    machine.expect_overflow_found("test", "CC=clang", *IN_A_NODE)
 
 
 def test_the_users_options_hide_no_leak(machine):

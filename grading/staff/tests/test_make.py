@@ -112,7 +112,7 @@ def test_v_prints_commands_but_not_while_testing(tmp_path):
     for words, prints in (["build/debug/bin/lab0"], True), (["test", "SIM=1"], False):
         (tmp_path / "lab0-echo/server.c").touch()
         said = run("make", *words, "LAB=0", "V=1", cwd=tmp_path).stdout
-        assert "server.o" in said and ("-std=c2x" in said) == prints
+        assert "server.o" in said and ("-std=c23" in said) == prints
 
 
 @pytest.mark.slow

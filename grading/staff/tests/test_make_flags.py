@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from grading.staff.tests.builders import copy_tree, run
+from grading.support import compiler
 
 pytestmark = pytest.mark.slow
 
@@ -91,15 +92,41 @@ def test_a_function_in_a_header_has_its_own_file_and_line(tree):
 def test_thread_local_is_simulated_whatever_gcc_defaults_to(tree):
     """Fedora's gcc uses TLS descriptors, as gcc does on arm64."""
     dialect = "gnu2" if output("uname", "-m") == "x86_64\n" else "desc"
-    compiler = tree / "gcc"
-    compiler.write_text(f'#!/bin/sh\nexec gcc -mtls-dialect={dialect} "$@"\n')
-    compiler.chmod(0o755)
+    gcc = tree / "gcc"
+    gcc.write_text(f'#!/bin/sh\nexec {compiler.path()} -mtls-dialect={dialect} "$@"\n')
+    gcc.chmod(0o755)
     (tree / SOURCE).write_text(
         "int up(void);\nint up(void) { static _Thread_local int n; return ++n; }\n"
     )
-    make(tree, OBJECT, f"CC={compiler}")
+    make(tree, OBJECT, f"CC={gcc}")
     checked = run("grading/harness/seeds/check-names", "lab0", OBJECT, cwd=tree)
     assert checked.returncode == 0, checked.stdout
+
+
+ONEOF = """syntax = "proto3";
+message Answer { oneof result { bool accepted = 1; bytes refusal = 2; } }
+"""
+READS_ONEOF = """
+#include "lab0-echo/added.pb-c.h"
+size_t refusal_length(void);
+size_t refusal_length(void) { Answer a = ANSWER__INIT; return a.refusal.len; }
+"""
+SOILS_STACK = """
+char answer__descriptor[1];
+unsigned long refusal_length(void);
+void soil(void) { volatile char a[512]; for (int i = 0; i < 512; i++) a[i] = 0x55; }
+int deeper(void) { volatile char a[64] = {}; return refusal_length() != 0; }
+int main(void) { soil(); return deeper(); }
+"""
+
+
+def test_a_new_message_has_zeros_in_all_members_of_a_oneof(tree):
+    (tree / "lab0-echo/added.proto").write_text(ONEOF)
+    (tree / SOURCE).write_text(READS_ONEOF)
+    (tree / "main.c").write_text(SOILS_STACK)
+    make(tree, OBJECT)
+    output(compiler.path(), "main.c", OBJECT, cwd=tree)
+    assert run("./a.out", cwd=tree).returncode == 0
 
 
 # --- Functions of a newer glibc ---
@@ -170,7 +197,7 @@ def test_supplied_functions_work_on_the_oldest_system(tmp_path):
     program = tmp_path / "program"
     headers = f"-include{tmp_path}/old.h", "-includecommon/runtime/newer_libc.h"
     sources = tmp_path / "main.c", "common/runtime/newer_libc.c"
-    output("gcc", "-I.", "-Werror", *headers, *sources, "-o", program)
+    output(compiler.path(), "-I.", "-Werror", *headers, *sources, "-o", program)
     assert not re.search("arc4|strlc", output("nm", "-u", program))
     output(program)
 

@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from grading.support import record, workbench
+from grading.support import compiler, record, workbench
 
 pytestmark = pytest.mark.slow
 
 LONG = pytest.mark.long
-LINT = "shellcheck clang-format clang-tidy ctags flake8 black isort mypy"
-STAFF = f"{LINT} clang genhtml llvm-symbolizer groff bible bwrap mkdocs chromium"
+LINT = "shellcheck clang-format clang-tidy-22 ctags flake8 black isort mypy"
+STAFF = f"{LINT} clang-22 genhtml llvm-symbolizer-22 groff bible bwrap mkdocs chromium"
 
 
 def make_without(commands, words, scratch):
@@ -30,7 +30,7 @@ def make_without(commands, words, scratch):
     build = Path(scratch, "build")
     run = subprocess.run(
         ["make", *words.split(), f"BUILD={build}", "CFLAGS=--no-such-option"],
-        env={"PATH": str(tools)},
+        env={"PATH": str(tools), "CC": compiler.path()},
         capture_output=True,
         text=True,
     )
@@ -58,13 +58,13 @@ def test_a_build_begins_without_the_staffs_tools(words, also_absent, scratch):
     (
         ("test LAB=1", STAFF, "bible-kjv"),
         pytest.param("test LAB=3-raft", "python3 cmp", "diffutils python3", marks=LONG),
-        pytest.param("test LAB=0 CC=clang", STAFF, "clang", marks=LONG),
+        pytest.param("coverage LAB=0", STAFF, "lcov", marks=LONG),
         pytest.param("gdb LAB=0 T=call", "gdb", "gdb", marks=LONG),
         pytest.param("handout LAB=1", f"{STAFF} python3", "python3", marks=LONG),
         ("install", "python3", "python3"),
         ("dist", "git gcc gdb", "git"),
         ("grade-time", STAFF, "bubblewrap"),
-        ("all fuzz demo", "llvm-symbolizer bwrap", "llvm bubblewrap"),
+        ("all fuzz demo", "llvm-symbolizer-22 bwrap", "llvm-22 bubblewrap"),
     ),
 )
 def test_missing_packages_are_named_first(words, absent, wanted, scratch):

@@ -136,15 +136,12 @@ static int create(struct start start, bool is_detached, pthread_t *handle,
     return 0;
 }
 
-// A sanitizer must see the thread begin. clang links it into the program, so
-// its function is not the next one of this name.
+// The next function of this name is a sanitizer's, or the C library's.
 static int create_real(pthread_t *handle, const pthread_attr_t *attributes,
                        void *(*fn)(void *arg), void *arg)
 {
     __typeof__(pthread_create) *real;
-    *(void **)&real = dlsym(RTLD_DEFAULT, "__interceptor_pthread_create");
-    if (real == NULL)
-        *(void **)&real = dlsym(RTLD_NEXT, "pthread_create");
+    *(void **)&real = dlsym(RTLD_NEXT, "pthread_create");
     return real(handle, attributes, fn, arg);
 }
 

@@ -1,9 +1,8 @@
 // marks.h - hooks for the structs that a call takes or returns by value.
 //
-// gcc has no hook for either copy, and clang has none for a large argument. So
-// grading/make/race-compile puts these macros into a node's code. Each leaves
-// an expression of another type as it is. None changes what is evaluated, or in
-// which order.
+// GCC has no hook for either copy. So grading/make/race-compile puts these
+// macros into a node's code. Each leaves an expression of another type as it
+// is. None changes what is evaluated, or in which order.
 //
 // The code is already preprocessed, so this file can include no header.
 #ifndef COMMON_RUNTIME_SIM_RACE_MARKS_H

@@ -470,7 +470,7 @@ START_TEST(failed_assertion_of_the_code_is_named)
 {
     struct outcome o = run_main(run_graded_victims, "PART", "assert");
     assert_said(&o, "(Aborted): assertion 'name == NULL' failed in");
-    assert_said(&o, "asserts_too"); // clang names the types as well
+    assert_said(&o, "asserts_too");
     assert_said(&o, "  last step: number 7\n");
     assert_said(&o, "  at grading/harness/check/tests/unit");
 }

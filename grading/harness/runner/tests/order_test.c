@@ -354,9 +354,9 @@ END_TEST
 START_TEST(a_long_command_is_folded_between_words)
 {
     fake_lab_start("FAILS='nodes: script' UNIT_COMMAND='make test "
-                   "VARIANT=release CC=clang' SEED=12345678901234 "
+                   "VARIANT=release CC=gcc17' SEED=12345678901234 "
                    "\"$RUN\" " PROGRAMS);
-    terminal_await("\n  again  make test VARIANT=release CC=clang "
+    terminal_await("\n  again  make test VARIANT=release CC=gcc17 "
                    "SEED=12345678901234 \\\r\n"
                    "         T='nodes: script'\r\n");
     terminal_expect_exit(1);
