@@ -18,7 +18,6 @@
 #ifndef GRADING_CHECKER_H
 #define GRADING_CHECKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -7,7 +7,6 @@
 #ifndef LAB0_CLERK_H
 #define LAB0_CLERK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/rpc/rpc.h"

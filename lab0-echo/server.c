@@ -117,7 +117,7 @@ static void echo_say(Echo__Echo_Service *service,
 
 struct echo_status echo_server_status(struct echo_server *s)
 {
-    struct echo_status status = {0};
+    struct echo_status status = {};
     mutex_lock(&s->lock);
     status.total = s->total;
     status.distinct = s->count;

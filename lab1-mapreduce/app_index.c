@@ -82,7 +82,7 @@ static void names_release(struct names *n)
 static void index_combine(struct slice key, struct values *values,
                           struct emitter *out)
 {
-    struct names names = {0};
+    struct names names = {};
     names_read(&names, values);
     for (size_t i = 0; i < names.count; i++)
         if (!names_repeats(&names, i))
@@ -93,7 +93,7 @@ static void index_combine(struct slice key, struct values *values,
 static void index_reduce(struct slice key, struct values *values,
                          struct emitter *out)
 {
-    struct names names = {0};
+    struct names names = {};
     struct buf line;
     buf_init(&line, INDEX_LINE_MAX);
     names_read(&names, values);

@@ -2,7 +2,6 @@
 #ifndef LAB1_JOB_PRIVATE_H
 #define LAB1_JOB_PRIVATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab1-mapreduce/job.h"

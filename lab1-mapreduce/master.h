@@ -5,7 +5,6 @@
 #ifndef LAB1_MASTER_H
 #define LAB1_MASTER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab1-mapreduce/engine/output.h"

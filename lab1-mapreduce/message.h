@@ -5,15 +5,13 @@
 #ifndef LAB1_MESSAGE_H
 #define LAB1_MESSAGE_H
 
-#include <stdbool.h>
-
 #include "lab1-mapreduce/engine/split.h"
 #include "lab1-mapreduce/job.h"
 #include "lab1-mapreduce/master.h"
 #include "lab1-mapreduce/peer.pb-c.h"
 
 ProtobufCBinaryData bytes_of(const char *text); // borrows; NULL gives none
-char *text_of(ProtobufCBinaryData bytes);       // owned
+[[nodiscard]] char *text_of(ProtobufCBinaryData bytes); // owned
 
 void attempt_fill(Mr__Attempt *to, const struct assignment *from);
 bool attempt_read(const Mr__Attempt *from, struct assignment *to);

@@ -12,7 +12,6 @@
 #ifndef LAB1_MR_H
 #define LAB1_MR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

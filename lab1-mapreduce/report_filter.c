@@ -1,7 +1,5 @@
 #include "lab1-mapreduce/report_filter.h"
 
-#include <stdbool.h>
-
 // 0 comes from the tasks of a master that does not use job_fill.
 static bool is_our_job(const struct report_filter *f, uint64_t job)
 {

@@ -28,9 +28,8 @@ enum {
     REPLACE_TICKS = 3 * VIEWS_DEAD_TICKS,
 };
 
-_Static_assert(SERVER_STATE_BYTES_MAX + KV_SESSIONS_BYTES <
-                   RPC_FRAME_MAX - 1024,
-               "a full store fits into a state transfer");
+static_assert(SERVER_STATE_BYTES_MAX + KV_SESSIONS_BYTES < RPC_FRAME_MAX - 1024,
+              "a full store fits into a state transfer");
 
 // --- A missing socket ------------------------------------------------------
 

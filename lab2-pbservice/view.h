@@ -4,7 +4,6 @@
 #ifndef LAB2_VIEW_H
 #define LAB2_VIEW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/rpc/node.h"

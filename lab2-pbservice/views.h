@@ -55,7 +55,7 @@ enum {
 
 struct views;
 
-struct views *views_new(void);
+[[nodiscard]] struct views *views_new(void);
 void views_free(struct views *v); // NULL is fine
 
 // Server `name` has pinged with `number`. A ping with a name that is empty or

@@ -20,7 +20,6 @@
 #ifndef LAB3_ACCEPTOR_H
 #define LAB3_ACCEPTOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"
@@ -33,7 +32,7 @@
 // So no two peers use the same ballot, ballots are compared as numbers, and
 // there is always a higher one. Logs show ROUND.PEER.
 
-#define BALLOT_NONE UINT64_C(0) // lower than every ballot in use
+constexpr uint64_t BALLOT_NONE = 0; // lower than every ballot in use
 
 uint64_t ballot_round(uint64_t ballot); // 1, 2, ...
 unsigned ballot_peer(uint64_t ballot);  // the peer's place in the list
@@ -43,7 +42,7 @@ uint64_t ballot_above(uint64_t seen, unsigned peer);
 
 // False for a ballot that no peer sends: its round is 0, or so high that no
 // peer ever reaches it.
-#define BALLOT_ROUND_MAX (UINT64_C(1) << 48)
+constexpr uint64_t BALLOT_ROUND_MAX = UINT64_C(1) << 48;
 bool ballot_is_valid(uint64_t ballot);
 
 // --- Acceptors -------------------------------------------------------------
@@ -67,13 +66,13 @@ void acceptor_release(struct acceptor *a);
 // Phase 1b. OK: the acceptor promises to reject lower ballots, and says which
 // value it accepted last, and with which ballot. REJECTED: it has promised this
 // ballot or a higher one. DECIDED: with the decided value.
-Px__Vote acceptor_prepare(struct acceptor *a, uint64_t ballot);
+[[nodiscard]] Px__Vote acceptor_prepare(struct acceptor *a, uint64_t ballot);
 
 // Phase 2b. OK: the value (copied) is accepted; the acceptor need not have
 // promised this ballot before. REJECTED: it has promised a higher one. DECIDED:
 // with the decided value.
-Px__Vote acceptor_accept(struct acceptor *a, uint64_t ballot,
-                         struct slice value);
+[[nodiscard]] Px__Vote acceptor_accept(struct acceptor *a, uint64_t ballot,
+                                       struct slice value);
 
 // Learns that `value` (copied) was decided. False: another value was decided
 // before, and stays; then some peer has broken a rule.

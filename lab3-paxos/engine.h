@@ -13,7 +13,6 @@
 #define LAB3_ENGINE_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -21,7 +20,7 @@
 
 struct node;
 
-#define ENGINE_BATCH_MAX (SIZE_MAX / 2) // bytes; in effect, no limit
+constexpr size_t ENGINE_BATCH_MAX = SIZE_MAX / 2; // bytes; in effect, no limit
 
 // STAFF BEGIN raft
 // Saves and restores a state machine. `save` appends the whole state to *out,

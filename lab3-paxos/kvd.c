@@ -2,7 +2,6 @@
 
 #include "lab3-paxos/kvd.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/kv/machine.h"

@@ -25,7 +25,6 @@
 #ifndef LAB3_LEARNER_H
 #define LAB3_LEARNER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uthash.h>

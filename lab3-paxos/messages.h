@@ -2,7 +2,6 @@
 #ifndef LAB3_MESSAGES_H
 #define LAB3_MESSAGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -32,7 +32,6 @@
 #ifndef LAB3_PROPOSER_H
 #define LAB3_PROPOSER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"

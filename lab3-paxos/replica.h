@@ -46,10 +46,10 @@ const char *replica_leader(const struct replica *r);
 // reply, which is a message of type `reply_type`. The caller owns the reply
 // (protobuf_c_message_free_unpacked). NULL: the operation was a duplicate, or
 // its outcome is unknown. Any thread.
-ProtobufCMessage *replica_submit(struct replica *r,
-                                 const ProtobufCMessage *operation,
-                                 const ProtobufCMessageDescriptor *reply_type,
-                                 int64_t deadline_ms);
+[[nodiscard]] ProtobufCMessage *
+replica_submit(struct replica *r, const ProtobufCMessage *operation,
+               const ProtobufCMessageDescriptor *reply_type,
+               int64_t deadline_ms);
 
 // For a state machine: packs `answer` and appends it to *reply. Appends nothing
 // if that would exceed the limit of *reply.

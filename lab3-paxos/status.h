@@ -2,7 +2,6 @@
 #ifndef LAB3_STATUS_H
 #define LAB3_STATUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct node;

@@ -13,7 +13,6 @@
 #ifndef LAB4_CONFIG_H
 #define LAB4_CONFIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -28,19 +27,20 @@ enum {
 };
 
 // For Query: the newest.
-#define CONFIG_NEWEST UINT64_MAX
+constexpr uint64_t CONFIG_NEWEST = UINT64_MAX;
 
 // Number 0: no groups, and all shards unassigned. Owned.
-Shard__Config *config_new(size_t shards);
-Shard__Config *config_copy(const Shard__Config *config);    // owned
-Shard__Group *config_copy_group(const Shard__Group *group); // owned
-void config_free(Shard__Config *config);                    // NULL is fine
+[[nodiscard]] Shard__Config *config_new(size_t shards);
+// The copies are owned.
+[[nodiscard]] Shard__Config *config_copy(const Shard__Config *config);
+[[nodiscard]] Shard__Group *config_copy_group(const Shard__Group *group);
+void config_free(Shard__Config *config); // NULL is fine
 
 // NULL: there is no such group.
 const Shard__Group *config_group(const Shard__Config *config, uint64_t gid);
 
 // Its servers as a string, "a1,a2,a3". Owned.
-char *config_servers(const Shard__Group *group);
+[[nodiscard]] char *config_servers(const Shard__Group *group);
 
 // The shard of a key, 0 .. shards-1: by all bytes of the key.
 size_t config_shard_of(struct slice key, size_t shards);
@@ -53,6 +53,6 @@ size_t config_shards(const uint64_t *owners, size_t shards, uint64_t owner,
                      char **text);
 
 // A description for people, of a few lines. Owned.
-char *config_text(const Shard__Config *config);
+[[nodiscard]] char *config_text(const Shard__Config *config);
 
 #endif

@@ -9,8 +9,6 @@
 #ifndef LAB4_DONOR_H
 #define LAB4_DONOR_H
 
-#include <stdbool.h>
-
 #include "lab4-shardkv/transfer.h"
 
 struct donor;

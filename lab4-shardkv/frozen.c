@@ -14,8 +14,8 @@ struct frozen_shard {
     struct frozen_shard *next;
 };
 
-static _Noreturn void fail(const char *function, struct frozen_id id,
-                           const char *mistake)
+[[noreturn]] static void fail(const char *function, struct frozen_id id,
+                              const char *mistake)
 {
     postmortem_abort("%s: shard %u of configuration %" PRIu64 " %s", function,
                      id.shard, id.number, mistake);

@@ -11,7 +11,6 @@
 #ifndef LAB4_FROZEN_H
 #define LAB4_FROZEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -60,6 +59,6 @@ void frozen_each(const struct frozen *f,
 // STAFF END
 
 // Removes it and returns its data, owned; NULL: there is none with this id.
-struct kv *frozen_remove(struct frozen *f, struct frozen_id id);
+[[nodiscard]] struct kv *frozen_remove(struct frozen *f, struct frozen_id id);
 
 #endif

@@ -44,7 +44,7 @@ Shard__FrozenId group_log_pack_id(struct frozen_id id)
 
 struct frozen_id group_log_id(const Shard__FrozenId *id)
 {
-    return id == NULL ? (struct frozen_id){0}
+    return id == NULL ? (struct frozen_id){}
                       : (struct frozen_id){id->number, id->shard};
 }
 

@@ -15,7 +15,6 @@
 #ifndef LAB4_GROUP_LOG_H
 #define LAB4_GROUP_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"
@@ -32,9 +31,9 @@ bool group_log_apply(void *shards, struct slice operation, struct buf *reply);
 // Returns the answer, owned (shard__group_answer__free_unpacked). NULL: it is
 // an old duplicate of a client's operation, or it was not applied here by the
 // deadline and may still get into the log. Any thread.
-Shard__GroupAnswer *group_log_submit(struct replica *r,
-                                     const Shard__GroupOperation *operation,
-                                     int64_t deadline_ms);
+[[nodiscard]] Shard__GroupAnswer *
+group_log_submit(struct replica *r, const Shard__GroupOperation *operation,
+                 int64_t deadline_ms);
 
 // The id of a frozen shard as a message, and back.
 Shard__FrozenId group_log_pack_id(struct frozen_id id);

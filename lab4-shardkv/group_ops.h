@@ -8,7 +8,6 @@
 #ifndef LAB4_GROUP_OPS_H
 #define LAB4_GROUP_OPS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/rpc/rpc.h"
@@ -18,8 +17,9 @@
 
 // Logs an operation for shards_client, and returns its answer, owned. NULL: it
 // is an old duplicate, or this server has not applied it by the deadline.
-Kv__Answer *group_ops_log_client(struct replica *r, const Kv__Operation *op,
-                                 int64_t deadline_ms);
+[[nodiscard]] Kv__Answer *group_ops_log_client(struct replica *r,
+                                               const Kv__Operation *op,
+                                               int64_t deadline_ms);
 
 // These log an entry for shards_reconfigure, shards_install, shards_delete and
 // shards_confirm_delete. True: this server has applied the entry. False: the

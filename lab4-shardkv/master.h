@@ -26,7 +26,6 @@
 #ifndef LAB4_MASTER_H
 #define LAB4_MASTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -35,13 +34,13 @@
 struct master;
 
 // With configuration 0. `shards`: 1 to CONFIG_SHARDS_MAX.
-struct master *master_new(size_t shards);
+[[nodiscard]] struct master *master_new(size_t shards);
 void master_free(struct master *m); // NULL is fine
 
 // Applies an operation and returns the answer, owned. NULL: the operation is a
 // duplicate older than the client's last operation, or of an unknown kind.
-Shard__MasterAnswer *master_apply(struct master *m,
-                                  const Shard__MasterOperation *operation);
+[[nodiscard]] Shard__MasterAnswer *
+master_apply(struct master *m, const Shard__MasterOperation *operation);
 
 // Configuration `number`, or the newest one if there is none as high. Borrowed
 // until master_free.

@@ -1,7 +1,6 @@
 #include "lab4-shardkv/master_clerk.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/clerks/calls.h"

@@ -43,14 +43,15 @@ void master_clerk_probe(struct master_clerk *c, int64_t deadline_ms);
 // sets the session. The answer, owned (shard__master_answer__free_unpacked);
 // NULL: the deadline passed, or the node was cancelled, and the outcome is
 // unknown.
-Shard__MasterAnswer *master_clerk_run(struct master_clerk *c,
-                                      const Shard__MasterOperation *operation,
-                                      int64_t deadline_ms);
+[[nodiscard]] Shard__MasterAnswer *
+master_clerk_run(struct master_clerk *c,
+                 const Shard__MasterOperation *operation, int64_t deadline_ms);
 
 // Configuration `number`, or the newest one if that is lower (CONFIG_NEWEST).
 // It includes every change that was answered before. Owned (config_free), and
 // valid; NULL: no master gave a valid answer in time, and nothing is known.
-Shard__Config *master_clerk_query(struct master_clerk *c, uint64_t number,
-                                  int64_t deadline_ms);
+[[nodiscard]] Shard__Config *master_clerk_query(struct master_clerk *c,
+                                                uint64_t number,
+                                                int64_t deadline_ms);
 
 #endif

@@ -5,7 +5,6 @@
 #ifndef LAB4_MASTER_OPS_H
 #define LAB4_MASTER_OPS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"
@@ -35,14 +34,14 @@ void master_ops_add_group(Shard__Config *config, const Shard__Group *group);
 bool master_ops_remove_group(Shard__Config *config, uint64_t gid);
 
 // Returns an answer, owned, with a copy of `config` unless that is NULL.
-Shard__MasterAnswer *master_ops_answer(Shard__MasterStatus status,
-                                       const Shard__Config *config);
+[[nodiscard]] Shard__MasterAnswer *
+master_ops_answer(Shard__MasterStatus status, const Shard__Config *config);
 
 // Packs the answer, and records it in the session of the operation's client.
 void master_ops_record(struct sessions *s, const Shard__MasterOperation *op,
                        const Shard__MasterAnswer *answer);
 
 // Unpacks what sessions_find returns for a retry. The answer is owned.
-Shard__MasterAnswer *master_ops_unpack(struct slice recorded);
+[[nodiscard]] Shard__MasterAnswer *master_ops_unpack(struct slice recorded);
 
 #endif

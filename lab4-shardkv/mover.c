@@ -1,6 +1,5 @@
 #include "lab4-shardkv/mover.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/rpc/node.h"

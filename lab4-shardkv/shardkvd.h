@@ -6,7 +6,6 @@
 #ifndef LAB4_SHARDKVD_H
 #define LAB4_SHARDKVD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

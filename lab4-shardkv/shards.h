@@ -26,7 +26,6 @@
 #ifndef LAB4_SHARDS_H
 #define LAB4_SHARDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -39,8 +38,8 @@
 
 struct shards;
 
-struct shards *shards_new(uint64_t gid); // before configuration 1
-void shards_free(struct shards *s);      // NULL is fine
+[[nodiscard]] struct shards *shards_new(uint64_t gid); // before configuration 1
+void shards_free(struct shards *s);                    // NULL is fine
 
 // --- Operations of the log -------------------------------------------------
 
@@ -76,8 +75,10 @@ enum shards_verdict {
     SHARDS_DELETED, // there is no such frozen shard, or no longer
 };
 // A piece of a frozen shard: as frozen_piece.
-enum shards_verdict shards_fetch(const struct shards *s, struct frozen_id id,
-                                 uint64_t from, Kv__State *piece, bool *last);
+[[nodiscard]] enum shards_verdict shards_fetch(const struct shards *s,
+                                               struct frozen_id id,
+                                               uint64_t from, Kv__State *piece,
+                                               bool *last);
 
 // What this group has to request from a donor.
 struct shards_task {

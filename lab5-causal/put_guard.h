@@ -17,8 +17,6 @@
 #ifndef LAB5_PUT_GUARD_H
 #define LAB5_PUT_GUARD_H
 
-#include <stdbool.h>
-
 #include "lab5-causal/server.h"
 
 struct put_guard;

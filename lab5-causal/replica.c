@@ -19,7 +19,7 @@ struct key_entry {
 
 struct vector vector_from(const uint64_t *numbers, size_t count)
 {
-    struct vector v = {{0}};
+    struct vector v = {};
     for (size_t i = 0; i < count && i < SERVERS_MAX; i++)
         v.at[i] = numbers[i];
     return v;

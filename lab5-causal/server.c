@@ -70,7 +70,7 @@ static void trim_journal(struct journal *j, struct replica *r)
 {
     if (journal_size(j) < 2 * replica_weight(r) + JOURNAL_SLACK_BYTES)
         return;
-    Gossip__Delta all = replica_delta(r, &(struct vector){{0}}, SIZE_MAX);
+    Gossip__Delta all = replica_delta(r, &(struct vector){}, SIZE_MAX);
     journal_restart(j);
     journal_delta(j, &all);
     delta_release(&all);

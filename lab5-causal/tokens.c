@@ -91,7 +91,7 @@ bool unseal_token(const struct replica *r, unsigned me,
                   struct vector *out)
 {
     struct vector births;
-    struct vector tips = {{0}}; // older tokens have none
+    struct vector tips = {}; // older tokens have none
     if (!read_plain_token(token, key, out, &births) &&
         !read_token(token, key, out, &births, &tips))
         return false;

@@ -1,6 +1,5 @@
 #include "common/clerks/clerks.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

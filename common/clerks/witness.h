@@ -5,7 +5,6 @@
 #ifndef COMMON_CLERKS_WITNESS_H
 #define COMMON_CLERKS_WITNESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct node;

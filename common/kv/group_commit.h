@@ -21,7 +21,6 @@
 #ifndef COMMON_KV_GROUP_COMMIT_H
 #define COMMON_KV_GROUP_COMMIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

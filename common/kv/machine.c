@@ -14,8 +14,8 @@ enum {
     SESSION_MORE = 40, // bytes of a packed session besides an answer's value
 };
 
-_Static_assert(SESSIONS_MAX *SESSION_MORE <= KV_SESSIONS_BYTES,
-               "the promise of kv_limit");
+static_assert(SESSIONS_MAX * SESSION_MORE <= KV_SESSIONS_BYTES,
+              "the promise of kv_limit");
 
 struct kv {
     struct store *store;

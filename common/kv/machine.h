@@ -11,7 +11,6 @@
 #ifndef COMMON_KV_MACHINE_H
 #define COMMON_KV_MACHINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/kv/api.pb-c.h"

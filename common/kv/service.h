@@ -4,7 +4,6 @@
 #ifndef COMMON_KV_SERVICE_H
 #define COMMON_KV_SERVICE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/kv/api.pb-c.h"

@@ -5,7 +5,6 @@
 #ifndef COMMON_KV_STORE_H
 #define COMMON_KV_STORE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/runtime/buf.h"
@@ -17,7 +16,7 @@ enum {
 
 struct store;
 
-struct store *store_new(void);
+[[nodiscard]] struct store *store_new(void);
 void store_free(struct store *s); // NULL is fine
 
 // True: the key is there, and *value, which may be empty, is borrowed until the

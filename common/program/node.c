@@ -1,7 +1,6 @@
 // node.c - programs that are nodes: see program.h.
 #include "common/rpc/node.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 // options.c - see program.h. getopt is not used: its state is global.
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

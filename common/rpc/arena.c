@@ -9,7 +9,7 @@
 
 struct arena_block {
     struct arena_block *next;
-    _Alignas(16) unsigned char data[];
+    alignas(16) unsigned char data[];
 };
 
 enum {

@@ -28,7 +28,7 @@ struct arena {
     unsigned char *at; // that block
     size_t left;       // of the limit
     struct arena_block *blocks;
-    _Alignas(16) unsigned char first[ARENA_FIRST];
+    alignas(16) unsigned char first[ARENA_FIRST];
 };
 
 void arena_init(struct arena *a, size_t limit);

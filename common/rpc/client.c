@@ -362,7 +362,7 @@ static void report(const struct gather *g, size_t i, struct rpc_answer answer)
 static void settle(struct gather *g, size_t i)
 {
     struct call *c = &g->calls[i];
-    struct rpc_answer answer = {0};
+    struct rpc_answer answer = {};
     count_sent(&g->asking, c, g->exchanges[i]);
     finish(&g->asking, c, g->exchanges[i], &answer);
     exchange_end(g->exchanges[i]);

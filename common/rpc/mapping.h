@@ -2,7 +2,6 @@
 #ifndef COMMON_RPC_MAPPING_H
 #define COMMON_RPC_MAPPING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 // Makes file `path` of `size` zero bytes (ERR_EXISTS if it is there) and maps

@@ -1,7 +1,6 @@
 #include "common/rpc/misuse.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #define COMMON_RPC_NODE_PRIVATE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/rpc/counters.h"

@@ -1,7 +1,6 @@
 #include "common/rpc/released.h"
 
 #include <malloc.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

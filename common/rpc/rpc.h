@@ -27,7 +27,6 @@
 #define COMMON_RPC_RPC_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

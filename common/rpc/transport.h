@@ -13,7 +13,6 @@
 #ifndef COMMON_RPC_TRANSPORT_H
 #define COMMON_RPC_TRANSPORT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

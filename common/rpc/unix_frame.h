@@ -6,7 +6,6 @@
 #ifndef COMMON_RPC_UNIX_FRAME_H
 #define COMMON_RPC_UNIX_FRAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/runtime/buf.h"

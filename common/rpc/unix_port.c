@@ -386,7 +386,7 @@ static int listen_at(struct port *p, const struct sockaddr_un *address)
         unlink(p->path);
         return err;
     }
-    struct stat st = {0}; // if it was renamed already, there is none to remove
+    struct stat st = {}; // if it was renamed already, there is none to remove
     if (lstat(p->path, &st) != 0 && errno != ENOENT)
         return err_from_errno(errno);
     p->device = st.st_dev;

@@ -3,7 +3,6 @@
 #define COMMON_RPC_UNIX_WAIT_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

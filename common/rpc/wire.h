@@ -10,7 +10,6 @@
 #define COMMON_RPC_WIRE_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/rpc/arena.h"

@@ -19,7 +19,7 @@ enum {
     CACHED_MAX = 1024, // bytes of a block in a thread's cache
 };
 
-static _Noreturn void out_of_memory(size_t size)
+[[noreturn]] static void out_of_memory(size_t size)
 {
     dprintf(2, "out of memory: no room for %zu bytes more\n", size);
     abort();

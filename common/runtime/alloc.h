@@ -7,11 +7,12 @@
 
 #include <stddef.h>
 
-void *xmalloc(size_t size);
-void *xcalloc(size_t count, size_t size); // zeroed
-void *xrealloc(void *old, size_t size);
-char *xstrdup(const char *text);
-void *xmemdup(const void *data, size_t size); // size 0 is fine
-char *xasprintf(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[nodiscard]] void *xmalloc(size_t size);
+[[nodiscard]] void *xcalloc(size_t count, size_t size); // zeroed
+[[nodiscard]] void *xrealloc(void *old, size_t size);
+[[nodiscard]] char *xstrdup(const char *text);
+[[nodiscard]] void *xmemdup(const void *data, size_t size); // size 0 is fine
+[[nodiscard]] char *xasprintf(const char *format, ...)
+    __attribute__((format(printf, 1, 2)));
 
 #endif

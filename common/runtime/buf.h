@@ -5,7 +5,6 @@
 #ifndef COMMON_RUNTIME_BUF_H
 #define COMMON_RUNTIME_BUF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 // Borrowed bytes: valid as long as their owner says.

@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-#define CLOCK_NEVER INT64_MAX // a deadline that never comes
+constexpr int64_t CLOCK_NEVER = INT64_MAX; // a deadline that never comes
 
 int64_t clock_now_ms(void);
 int64_t clock_now_ns(void);
@@ -16,7 +16,7 @@ int64_t clock_now_ns(void);
 // The machine's time of day, since 1970. Nodes use node_wall_ms instead
 // (common/rpc/node.h), which tests can set.
 int64_t clock_system_ms(void);
-#define CLOCK_TEST_EPOCH_MS INT64_C(1000000000000) // where it begins in tests
+constexpr int64_t CLOCK_TEST_EPOCH_MS = 1000000000000; // its start in tests
 
 void clock_sleep_ms(int64_t timeout_ms); // at least that long; <= 0: yields
 void clock_sleep_until_ms(int64_t deadline_ms);

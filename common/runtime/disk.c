@@ -7,7 +7,6 @@
 // the last one ERR_OK could be taken back.
 #include "common/runtime/disk.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -54,7 +53,7 @@ static void remove_draft(void *arg, const char *draft)
 
 int disk_open(const char *path, struct disk **out)
 {
-    struct cleaning c = {0};
+    struct cleaning c = {};
     int err = disk_open_folder(path, &c.disk);
     if (err != ERR_OK)
         return err;

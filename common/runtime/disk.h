@@ -27,23 +27,25 @@ struct disk;
 
 // Opens the directory `path`, and creates it if it is missing (but not its
 // parents). ERR_OK and *out, or an error. `path` is copied.
-int disk_open(const char *path, struct disk **out);
+[[nodiscard]] int disk_open(const char *path, struct disk **out);
 void disk_close(struct disk *d); // NULL is fine
 
 // Removes the directory `path` with all that it has. No process may use it.
 // ERR_OK also if there is none.
-int disk_erase(const char *path);
+[[nodiscard]] int disk_erase(const char *path);
 
-int disk_put(struct disk *d, const char *name, struct slice value);
+[[nodiscard]] int disk_put(struct disk *d, const char *name,
+                           struct slice value);
 
 // Appends the value to *out. ERR_NOT_FOUND if there is no such name; ERR_LIMIT
 // if the value does not fit.
-int disk_get(struct disk *d, const char *name, struct buf *out);
+[[nodiscard]] int disk_get(struct disk *d, const char *name, struct buf *out);
 
-int disk_remove(struct disk *d, const char *name); // ERR_NOT_FOUND if none
+// ERR_NOT_FOUND if there is no such name.
+[[nodiscard]] int disk_remove(struct disk *d, const char *name);
 
 // Calls each(arg, name) for every name, in bytewise order.
-int disk_list(struct disk *d, void (*each)(void *arg, const char *name),
-              void *arg);
+[[nodiscard]] int
+disk_list(struct disk *d, void (*each)(void *arg, const char *name), void *arg);
 
 #endif

@@ -5,8 +5,6 @@
 #ifndef COMMON_RUNTIME_DISK_PRIVATE_H
 #define COMMON_RUNTIME_DISK_PRIVATE_H
 
-#include <stdbool.h>
-
 #include "common/runtime/disk.h"
 
 enum {

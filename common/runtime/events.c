@@ -83,8 +83,8 @@ static const struct trace_row trace_rows[] = {
                    .arrow = TRACE_ARROW_DOTTED,
                    .shape = TRACE_SHAPE_DOT},
 };
-_Static_assert(sizeof trace_rows / sizeof *trace_rows == TRACE_KINDS,
-               "each trace_kind needs a row");
+static_assert(sizeof trace_rows / sizeof *trace_rows == TRACE_KINDS,
+              "each trace_kind needs a row");
 
 const struct plan_row plan_rows[] = {
     [PLAN_PREEMPT] = {.word = "preempt",
@@ -168,8 +168,8 @@ const struct plan_row plan_rows[] = {
                     .subject = PLAN_OF_TEST,
                     .sort = PLAN_SORT_PHASE},
 };
-_Static_assert(sizeof plan_rows / sizeof *plan_rows == PLAN_KINDS,
-               "each plan_kind needs a row");
+static_assert(sizeof plan_rows / sizeof *plan_rows == PLAN_KINDS,
+              "each plan_kind needs a row");
 
 const struct trace_row *trace_row(uint32_t kind)
 {

@@ -10,7 +10,6 @@
 #ifndef COMMON_RUNTIME_EVENTS_H
 #define COMMON_RUNTIME_EVENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 // --- Events of a trace ------------------------------------------------------

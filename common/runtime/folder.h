@@ -4,8 +4,6 @@
 #ifndef COMMON_RUNTIME_FOLDER_H
 #define COMMON_RUNTIME_FOLDER_H
 
-#include <stdbool.h>
-
 // Creates one directory. ERR_OK, ERR_EXISTS if the path exists, or another
 // error.
 int folder_make(const char *path);

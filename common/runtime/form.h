@@ -7,7 +7,6 @@
 #define COMMON_RUNTIME_FORM_H
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

@@ -29,7 +29,7 @@ void hint_note(const char *format, ...)
         return;
     table->calls++;
     int saved = errno;
-    struct stack_note note = {0};
+    struct stack_note note = {};
     stack_unwind(&note, stack_place);
     uint64_t kind = random_hash(format, strlen(format));
     uint64_t stack = random_hash(note.frames, sizeof note.frames);

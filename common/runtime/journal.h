@@ -48,18 +48,18 @@ enum {
 // an error, this function logs the record's offset and returns it. ERR_PROTO:
 // the file is damaged, or not a journal. The disk is borrowed until
 // journal_close.
-int journal_open(struct disk *d, const char *name,
-                 int (*each)(void *arg, struct slice record), void *arg,
-                 struct journal **out);
+[[nodiscard]] int journal_open(struct disk *d, const char *name,
+                               int (*each)(void *arg, struct slice record),
+                               void *arg, struct journal **out);
 void journal_close(struct journal *j); // does not flush. NULL is fine
 
 // Adds a record of `size` bytes and returns its buffer. The caller fills the
 // buffer before its next call on this journal.
-unsigned char *journal_add(struct journal *j, size_t size);
+[[nodiscard]] unsigned char *journal_add(struct journal *j, size_t size);
 
 // Makes the added records durable. After an error the file's contents are
 // unknown, and all later flushes fail until the journal is reopened.
-int journal_flush(struct journal *j);
+[[nodiscard]] int journal_flush(struct journal *j);
 
 // The records that are added until the next journal_flush replace all others.
 void journal_restart(struct journal *j);
@@ -73,7 +73,8 @@ uint64_t journal_size(const struct journal *j);
 // tests need no file. With ERR_OK, any bytes after the first *end are debris
 // from a crash. Otherwise the record at *end is damaged, or `each` has returned
 // the error.
-int journal_read(struct slice file, int (*each)(void *arg, struct slice record),
-                 void *arg, size_t *end);
+[[nodiscard]] int journal_read(struct slice file,
+                               int (*each)(void *arg, struct slice record),
+                               void *arg, size_t *end);
 
 #endif

@@ -3,7 +3,6 @@
 #ifndef COMMON_RUNTIME_JSON_H
 #define COMMON_RUNTIME_JSON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -7,7 +7,6 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,8 +28,8 @@ enum {
     HANDLER_S = 10, // the crash may have left a lock that the handler needs
 };
 
-_Thread_local struct postmortem_stack postmortem_stack;
-_Thread_local const char *postmortem_packing;
+thread_local struct postmortem_stack postmortem_stack;
+thread_local const char *postmortem_packing;
 
 static void (*also)(int signal);
 static char *noted;
@@ -238,7 +237,7 @@ static void handle(int number, siginfo_t *info, void *context)
     stack_unwind_recover();
     // Threads often crash together. The first one ends the process.
     static atomic_flag is_taken = ATOMIC_FLAG_INIT;
-    static _Thread_local bool is_ours;
+    static thread_local bool is_ours;
     if (!is_ours && atomic_flag_test_and_set(&is_taken))
         sleep(HANDLER_S);
     is_ours = true;

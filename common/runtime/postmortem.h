@@ -34,11 +34,11 @@ struct postmortem_stack {
 };
 
 // The running thread's stack. The simulator updates it at each context switch.
-extern _Thread_local struct postmortem_stack postmortem_stack;
+extern thread_local struct postmortem_stack postmortem_stack;
 
 // The type of the message that this thread is packing; NULL: none. The code
 // that filled in the message may have returned, so a crash names the type.
-extern _Thread_local const char *postmortem_packing;
+extern thread_local const char *postmortem_packing;
 
 // Installs the crash handler, except for signals that the program already
 // handles. Call it in the main thread; further calls do nothing.
@@ -72,7 +72,7 @@ void postmortem_note_stack(int signal);
 
 // A failed assertion with a message. For given code that cannot go on with the
 // state that the student's code has left: name the fields and their values.
-_Noreturn void postmortem_abort(const char *format, ...)
+[[noreturn]] void postmortem_abort(const char *format, ...)
     __attribute__((format(printf, 1, 2)));
 
 #endif

@@ -16,7 +16,6 @@
 #define COMMON_RUNTIME_PROCESS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct process;
@@ -96,11 +95,11 @@ void process_allow_debuggers(void);
 char *process_own_path(void);
 
 // Ends this node at once with an exit status; nothing is flushed but stderr.
-_Noreturn void process_leave(int status);
+[[noreturn]] void process_leave(int status);
 
 // Ends this node at once, as SIGKILL would: nothing is flushed, no peer
 // notified.
-_Noreturn void process_die(void);
+[[noreturn]] void process_die(void);
 
 // From the first call on, SIGINT, SIGTERM, SIGHUP (the terminal is closed) and
 // SIGPIPE (the reader of our output is gone) no longer end this node; instead

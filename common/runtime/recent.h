@@ -7,8 +7,6 @@
 #ifndef COMMON_RUNTIME_RECENT_H
 #define COMMON_RUNTIME_RECENT_H
 
-#include <stdbool.h>
-
 enum {
     RECENT_MAX = 64,
 };

@@ -7,10 +7,10 @@
 #include <stdint.h>
 #include <string.h>
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
-               "the first byte of a word is its lowest");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
+              "the first byte of a word is its lowest");
 
-#define SCAN_ONES UINT64_C(0x0101010101010101) // times c: c in each byte
+constexpr uint64_t SCAN_ONES = 0x0101010101010101; // times c: c in each byte
 
 static inline uint64_t scan_load(const unsigned char *at)
 {

@@ -8,7 +8,6 @@
 #define COMMON_RUNTIME_SELF_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef COMMON_RUNTIME_SYMBOLS_H
 #define COMMON_RUNTIME_SYMBOLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,7 @@
 #include "common/runtime/ticker.h"
 
 #include <assert.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -34,8 +34,8 @@ static int64_t next_due_ms(int64_t due_ms, int64_t interval_ms, int64_t now_ms)
 {
     int64_t missed = now_ms < due_ms ? 0 : (now_ms - due_ms) / interval_ms + 1;
     int64_t next_ms;
-    if (__builtin_mul_overflow(missed, interval_ms, &next_ms) ||
-        __builtin_add_overflow(due_ms, next_ms, &next_ms))
+    if (ckd_mul(&next_ms, missed, interval_ms) ||
+        ckd_add(&next_ms, due_ms, next_ms))
         return CLOCK_NEVER;
     return next_ms;
 }

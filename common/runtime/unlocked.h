@@ -34,8 +34,9 @@ void mutex_impl_tell(const struct mutex_impl *m, const char *what,
                      const void *place);
 // Prints the same and then `advice`, notes the mistake for the report of the
 // failure, and aborts.
-_Noreturn void mutex_impl_fail(const struct mutex_impl *m, const char *mistake,
-                               const void *place, const char *advice);
+[[noreturn]] void mutex_impl_fail(const struct mutex_impl *m,
+                                  const char *mistake, const void *place,
+                                  const char *advice);
 
 // Counts this process's threads that are blocked on mutexes and should resume
 // shortly. Always 0 in a simulation, where that wait takes no time.

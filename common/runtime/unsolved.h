@@ -13,7 +13,7 @@ enum {
 // harness (on_unsolved in self.h), which knows whether it explains a failure.
 // Without a harness, prints it to stderr. Then ends the node with
 // UNSOLVED_STATUS. Any thread.
-_Noreturn void not_implemented(const char *what);
+[[noreturn]] void not_implemented(const char *what);
 
 // For a function that also runs where nothing needs it yet, such as one that a
 // timer calls: records `what`, with UNSOLVED_YET before it, and returns. If the

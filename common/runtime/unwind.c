@@ -6,7 +6,6 @@
 #include <link.h>
 #include <setjmp.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unwind.h>
@@ -42,7 +41,7 @@ struct walk {
     sigjmp_buf end;
 };
 
-static _Thread_local struct walk *walking;
+static thread_local struct walk *walking;
 
 static bool has_frame(const struct walk *w, uint32_t offset)
 {

@@ -3,7 +3,6 @@
 #ifndef COMMON_RUNTIME_WORDS_H
 #define COMMON_RUNTIME_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

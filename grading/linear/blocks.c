@@ -133,7 +133,7 @@ static void sort_solid(struct blocks *b)
     uint32_t *to = sorted ? NULL : big_alloc(b->solid_count, sizeof to[0]);
     for (unsigned shift = 0; !sorted && shift < 64 && highest >> shift != 0;
          shift += BITS) {
-        uint32_t begin[SIZE + 1] = {0};
+        uint32_t begin[SIZE + 1] = {};
         for (uint32_t i = 0; i < b->solid_count; i++) {
             uint64_t at = (uint64_t)(b->at[b->solid[i]].span.first_ret + 1);
             begin[(at >> shift) % SIZE + 1]++;
@@ -218,7 +218,7 @@ static enum decision check_order(struct values *v, const struct blocks *b)
 
 enum decision blocks_check(struct values *v, struct blocks *b)
 {
-    *b = (struct blocks){0};
+    *b = (struct blocks){};
     b->at = big_alloc(v->cluster_count, sizeof b->at[0]);
     enum decision d = walk_all(v, b);
     if (d != DECIDED_YES)

@@ -29,7 +29,7 @@ enum decision engine_blocks(const struct key_ops *k, struct linear_report *r,
                             uint32_t **witness, size_t *witness_count)
 {
     struct values v;
-    struct blocks b = {0};
+    struct blocks b = {};
     enum decision d = UNDECIDED;
     values_init(&v, k, r);
     if (!v.traits.has_versions)

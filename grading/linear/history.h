@@ -6,7 +6,6 @@
 #ifndef GRADING_LINEAR_HISTORY_H
 #define GRADING_LINEAR_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

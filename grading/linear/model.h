@@ -25,7 +25,6 @@
 #ifndef GRADING_LINEAR_MODEL_H
 #define GRADING_LINEAR_MODEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

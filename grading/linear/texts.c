@@ -12,7 +12,7 @@ enum {
 
 void texts_init(struct texts *t)
 {
-    *t = (struct texts){0};
+    *t = (struct texts){};
 }
 
 void texts_release(struct texts *t)

@@ -34,7 +34,7 @@ void tokens_release(struct tokens *t)
     texts_release(&t->others);
     free(t->ten);
     free(t->other);
-    *t = (struct tokens){0};
+    *t = (struct tokens){};
 }
 
 // False: there is no digit near its end. Of two equal heads with the same hash

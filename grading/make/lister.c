@@ -13,7 +13,6 @@
 // All other functions stay undefined. If main() calls one, the list is not
 // complete, and make builds the program whatever T is.
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 // it looks for leaks. If the sanitizer cannot work, it ends the program itself.
 #include <sanitizer/asan_interface.h>
 #include <sanitizer/lsan_interface.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>

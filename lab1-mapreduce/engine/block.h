@@ -6,7 +6,6 @@
 #ifndef LAB1_BLOCK_H
 #define LAB1_BLOCK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,7 @@
 
 #include "common/runtime/buf.h"
 
-#define CHECKSUM_EMPTY UINT64_C(14695981039346656037) // of no bytes
+constexpr uint64_t CHECKSUM_EMPTY = 14695981039346656037u; // of no bytes
 
 // Returns the checksum of the bytes that gave `sum`, followed by `bytes`.
 static inline uint64_t checksum_add(uint64_t sum, struct slice bytes)

@@ -5,7 +5,6 @@
 #ifndef LAB1_INPUT_H
 #define LAB1_INPUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -56,7 +56,7 @@ static void release(struct output *out)
 {
     free(out->path);
     free(out->temporary);
-    *out = (struct output){0};
+    *out = (struct output){};
 }
 
 bool output_is_unfinished(const char *out)

@@ -9,7 +9,6 @@
 #ifndef LAB1_OUTPUT_H
 #define LAB1_OUTPUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { OUTPUT_PARTS_MAX = 1000 };

@@ -102,7 +102,7 @@ static char *advance(const char *out, struct parts *parts, struct part *part)
 {
     int err = next_line(part);
     if (err == READ_END)
-        part->line = (struct slice){0};
+        part->line = (struct slice){};
     else if (err != ERR_OK)
         return output_cannot_read(out, (uint32_t)(part - parts->all), err);
     return NULL;
@@ -137,7 +137,7 @@ char *output_merge(const char *out)
 {
     if (output_is_unfinished(out))
         return xasprintf("the job that writes to %s has not ended", out);
-    struct parts parts = {0};
+    struct parts parts = {};
     char *why = open_parts(out, &parts);
     if (why == NULL)
         why = write_all(out, &parts);

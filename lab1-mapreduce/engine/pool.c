@@ -1,7 +1,6 @@
 // pool.c - see pool.h.
 #include "lab1-mapreduce/engine/pool.h"
 
-#include <stdalign.h>
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -17,7 +16,7 @@ struct pool_chunk {
 
 void pool_init(struct pool *p)
 {
-    *p = (struct pool){0};
+    *p = (struct pool){};
 }
 
 void pool_release(struct pool *p)

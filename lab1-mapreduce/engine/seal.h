@@ -10,7 +10,6 @@
 #ifndef LAB1_SEAL_H
 #define LAB1_SEAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SEAL_PREFIX "_SUCCESS-"

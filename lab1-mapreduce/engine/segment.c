@@ -246,7 +246,7 @@ void segment_close(struct segment_reader *r)
 static struct slice untaken(const struct segment_reader *r)
 {
     if (r->bytes.size == 0)
-        return (struct slice){0};
+        return (struct slice){};
     return slice_of(r->bytes.data + r->taken, r->bytes.size - r->taken);
 }
 

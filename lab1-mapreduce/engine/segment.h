@@ -18,7 +18,7 @@
 
 #include "common/runtime/buf.h"
 
-#define SEGMENT_MAGIC UINT64_C(0x32746773636d4231) // "1Bmcsgt2"
+constexpr uint64_t SEGMENT_MAGIC = 0x32746773636d4231; // "1Bmcsgt2"
 
 enum {
     SEGMENT_BLOCK_MAX = 4096, // bytes of a block with more than one value

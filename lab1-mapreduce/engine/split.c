@@ -6,7 +6,6 @@
 #include "lab1-mapreduce/engine/split.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"
@@ -33,7 +32,7 @@ static void add_task(struct splitter *s)
     struct split *out = s->out;
     size_t size = (out->count + 1) * sizeof out->tasks[0];
     out->tasks = xrealloc(out->tasks, size);
-    out->tasks[out->count++] = (struct map_task){0};
+    out->tasks[out->count++] = (struct map_task){};
     s->taken = 0;
 }
 
@@ -93,7 +92,7 @@ int split_files(const char *const *files, const uint64_t *sizes, size_t count,
                                 uint64_t *end),
                 struct split *out, size_t *wrong)
 {
-    *out = (struct split){0};
+    *out = (struct split){};
     struct splitter s = {
         .out = out,
         .full = task_size(sizes, count, split),
@@ -115,5 +114,5 @@ void split_release(struct split *s)
     for (size_t i = 0; i < s->count; i++)
         free(s->tasks[i].pieces);
     free(s->tasks);
-    *s = (struct split){0};
+    *s = (struct split){};
 }

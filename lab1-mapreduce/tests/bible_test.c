@@ -70,7 +70,7 @@ static size_t kill_one_of(pid_t run, struct random *random)
 
 static size_t files_like(const char *pattern)
 {
-    glob_t found = {0};
+    glob_t found = {};
     size_t count = glob(pattern, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
     globfree(&found);
     return count;

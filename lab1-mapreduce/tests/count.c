@@ -1,7 +1,6 @@
 #include "lab1-mapreduce/tests/count.h"
 
 #include <check.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +62,7 @@ static void add_words(struct lines *words, const char *file)
 // "to be to" -> "be\t1", "to\t2": sorted
 static struct lines count(struct lines *words)
 {
-    struct lines counts = {0};
+    struct lines counts = {};
     qsort(words->all, words->count, sizeof words->all[0], by_text);
     for (size_t i = 0; i < words->count;) {
         size_t same = i;
@@ -80,11 +79,11 @@ static struct lines count(struct lines *words)
 void expect_word_counts(const char *folder, const char *const *files,
                         size_t file_count)
 {
-    struct lines words = {0};
+    struct lines words = {};
     for (size_t i = 0; i < file_count; i++)
         add_words(&words, files[i]);
     struct lines wanted = count(&words);
-    struct lines got = {0};
+    struct lines got = {};
     for (size_t i = 0; i < count_parts(folder); i++) {
         char *part = xasprintf("%s/part-%05zu", folder, i);
         add_lines(&got, shell_read(part, NULL));

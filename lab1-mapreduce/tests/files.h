@@ -5,7 +5,6 @@
 #ifndef LAB1_TESTS_FILES_H
 #define LAB1_TESTS_FILES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -28,7 +28,7 @@ Mr__StatusReply lab1_status(struct cluster *c)
     if (cluster_ask(c, "master", &method, &request.base, &answer) != RPC_OK)
         cluster_fail_waiting(c, "the master does not answer Status");
     Mr__StatusReply s = *(const Mr__StatusReply *)answer.reply;
-    s.failure = (ProtobufCBinaryData){0};
+    s.failure = (ProtobufCBinaryData){};
     rpc_answer_release(&answer);
     return s;
 }

@@ -99,7 +99,7 @@ START_TEST(keys_are_sorted_within_partitions)
         pairs_add(p, slice_of(key, size), slice_text("v"));
     }
     pairs_sort(p);
-    size_t used[PARTITIONS] = {0};
+    size_t used[PARTITIONS] = {};
     for (size_t i = 0; i < pairs_count(p); i++) {
         struct group group = pairs_at(p, i);
         ck_assert_uint_eq(group.partition,

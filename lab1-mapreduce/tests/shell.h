@@ -3,7 +3,6 @@
 #ifndef LAB1_TESTS_SHELL_H
 #define LAB1_TESTS_SHELL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -55,7 +55,7 @@ int shell_wait(pid_t pid)
 
 bool shell_has_ended(pid_t pid)
 {
-    siginfo_t info = {0};
+    siginfo_t info = {};
     ck_assert_int_eq(
         waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT), 0);
     return info.si_pid != 0;
@@ -100,7 +100,7 @@ static pid_t parent_of(pid_t pid)
 // (LeakSanitizer, for one, has children, too.)
 static bool is_worker(pid_t pid)
 {
-    char text[4096] = {0};
+    char text[4096] = {};
     if (!read_about(pid, "cmdline", text, sizeof text))
         return false;
     const char *argument = text;

@@ -44,7 +44,7 @@ bool ping_ends(struct cluster *c, const char *name, struct seen *seen)
 
 struct seen end_ping(struct cluster *c, const char *name)
 {
-    struct seen seen = {0};
+    struct seen seen = {};
     if (!ping_ends(c, name, &seen))
         cluster_fail_waiting(c, "%s: no reply", client_operation(c, name));
     return seen;

@@ -7,8 +7,6 @@
 #ifndef LAB2_TESTS_SESSIONS_RULES_H
 #define LAB2_TESTS_SESSIONS_RULES_H
 
-#include <stdbool.h>
-
 #include "common/kv/sessions.h"
 
 // Frees the previous table, and returns a new one. It begins a scenario.

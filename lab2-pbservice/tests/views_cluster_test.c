@@ -45,7 +45,7 @@ struct pings {
 static bool comes(struct cluster *c, const struct pings *pings, uint64_t number,
                   const char *primary, const char *backup)
 {
-    struct seen seen = {0};
+    struct seen seen = {};
     for (; pings->name != NULL; pings++)
         seen = ping(c, pings->name, pings->number);
     return is_view(seen, number, primary, backup);

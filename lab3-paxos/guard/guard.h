@@ -32,8 +32,6 @@
 #ifndef LAB3_GUARD_H
 #define LAB3_GUARD_H
 
-#include <stdbool.h>
-
 struct engine_spec;
 struct guard;
 struct node;

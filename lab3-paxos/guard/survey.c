@@ -92,7 +92,7 @@ static void count_member(struct survey *s, const struct applicant *a,
 
 struct survey survey_group(struct records *r, const struct applicant *a)
 {
-    struct survey s = {0};
+    struct survey s = {};
     for (size_t i = 0; i < r->count; i++) {
         const struct record *server = &r->all[i];
         bool is_member = survey_is_member(a, server);

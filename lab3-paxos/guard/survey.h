@@ -2,7 +2,6 @@
 #ifndef LAB3_GUARD_SURVEY_H
 #define LAB3_GUARD_SURVEY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lab3-paxos/guard/records.h"

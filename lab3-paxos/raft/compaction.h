@@ -15,7 +15,6 @@
 #ifndef LAB3_RAFT_COMPACTION_H
 #define LAB3_RAFT_COMPACTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -30,7 +30,6 @@
 #ifndef LAB3_RAFT_DURABLE_H
 #define LAB3_RAFT_DURABLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"

@@ -41,7 +41,6 @@
 #ifndef LAB3_RAFT_ELECTION_H
 #define LAB3_RAFT_ELECTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab3-paxos/raft/peer.pb-c.h"
@@ -56,9 +55,9 @@ void election_tick(struct raft *r, int64_t now_ms);
 bool election_next(struct raft *r, unsigned to, Raft__VoteRequest *out);
 
 // Answers another server's request (F1).
-Raft__VoteReply election_on_request(struct raft *r,
-                                    const Raft__VoteRequest *request,
-                                    int64_t now_ms);
+[[nodiscard]] Raft__VoteReply
+election_on_request(struct raft *r, const Raft__VoteRequest *request,
+                    int64_t now_ms);
 
 // Handles the reply of server `from` to `request`.
 void election_on_reply(struct raft *r, unsigned from,

@@ -40,7 +40,7 @@ static int read_label(struct disk *d, const char *name, char **out)
 
 static struct contents contents_read(const char *path)
 {
-    struct contents c = {0};
+    struct contents c = {};
     bool is_empty = false;
     if (folder_is_empty(path, &is_empty) == ERR_NOT_FOUND)
         return c; // disk_open would create it

@@ -7,8 +7,6 @@
 #ifndef LAB3_RAFT_GUARD_DISK_H
 #define LAB3_RAFT_GUARD_DISK_H
 
-#include <stdbool.h>
-
 struct guard_spec;
 
 // True also if the log is damaged, or if the disk is in use or unreadable.

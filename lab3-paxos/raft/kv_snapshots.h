@@ -3,8 +3,6 @@
 #ifndef LAB3_RAFT_KV_SNAPSHOTS_H
 #define LAB3_RAFT_KV_SNAPSHOTS_H
 
-#include <stdbool.h>
-
 #include "common/runtime/buf.h"
 
 struct kv;

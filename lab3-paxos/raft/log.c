@@ -59,7 +59,7 @@ struct slice entry_command(const struct entry *e)
 
 void raft_log_init(struct raft_log *l)
 {
-    *l = (struct raft_log){0};
+    *l = (struct raft_log){};
 }
 
 void raft_log_release(struct raft_log *l)

@@ -17,7 +17,6 @@
 #ifndef LAB3_RAFT_LOG_H
 #define LAB3_RAFT_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -30,7 +29,7 @@ struct entry {
 };
 
 // Returns an entry with one reference, the caller's. `command` is copied.
-struct entry *entry_new(uint64_t term, struct slice command);
+[[nodiscard]] struct entry *entry_new(uint64_t term, struct slice command);
 struct entry *entry_hold(struct entry *e); // adds a reference; returns `e`
 void entry_drop(struct entry *e); // the last reference frees it; NULL is fine
 struct slice entry_command(const struct entry *e); // borrowed

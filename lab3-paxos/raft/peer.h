@@ -19,7 +19,6 @@
 #define LAB3_RAFT_PEER_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"
@@ -58,7 +57,7 @@ struct raft_position {
     uint64_t index;
     uint64_t term; // raft_peer_await also accepts RAFT_ANY_TERM
 };
-#define RAFT_ANY_TERM UINT64_MAX
+constexpr uint64_t RAFT_ANY_TERM = UINT64_MAX;
 
 // Has the leader append a command: ERR_OK and *out. ERR_TIMEOUT: there was no
 // leader until the deadline, or the command may be in the log, now or later.

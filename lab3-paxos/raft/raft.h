@@ -19,7 +19,6 @@
 #ifndef LAB3_RAFT_RAFT_H
 #define LAB3_RAFT_RAFT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab3-paxos/raft/peer.pb-c.h"

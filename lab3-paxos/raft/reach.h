@@ -22,7 +22,6 @@
 #ifndef LAB3_RAFT_REACH_H
 #define LAB3_RAFT_REACH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab3-paxos/raft/state.h"

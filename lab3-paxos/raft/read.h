@@ -21,7 +21,6 @@
 #ifndef LAB3_RAFT_READ_H
 #define LAB3_RAFT_READ_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct raft;
@@ -40,6 +39,7 @@ enum read_state {
     READ_CONFIRMED, // answer when the entries up to `index` are applied
     READ_FAILED,    // no longer the leader: ask the next one
 };
-enum read_state read_check(const struct raft *r, const struct raft_read *read);
+[[nodiscard]] enum read_state read_check(const struct raft *r,
+                                         const struct raft_read *read);
 
 #endif

@@ -6,7 +6,6 @@
 #ifndef LAB3_RAFT_RECORDS_H
 #define LAB3_RAFT_RECORDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct raft;

@@ -57,7 +57,6 @@
 #ifndef LAB3_RAFT_REJOIN_H
 #define LAB3_RAFT_REJOIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab3-paxos/raft/peer.pb-c.h"

@@ -42,7 +42,6 @@
 #ifndef LAB3_RAFT_REPLICATION_H
 #define LAB3_RAFT_REPLICATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"
@@ -76,9 +75,9 @@ bool replication_next(struct raft *r, unsigned to, int64_t now_ms,
                       Raft__Entry **entries, Raft__AppendRequest *out);
 
 // Answers the leader (A1 to A5). The entries are copied.
-Raft__AppendReply replication_on_request(struct raft *r,
-                                         const Raft__AppendRequest *request,
-                                         int64_t now_ms);
+[[nodiscard]] Raft__AppendReply
+replication_on_request(struct raft *r, const Raft__AppendRequest *request,
+                       int64_t now_ms);
 
 // Handles the reply of server `from` to `request`. NULL: the reply was lost.
 void replication_on_reply(struct raft *r, unsigned from,

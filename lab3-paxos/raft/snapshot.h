@@ -31,7 +31,6 @@
 #ifndef LAB3_RAFT_SNAPSHOT_H
 #define LAB3_RAFT_SNAPSHOT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"
@@ -43,7 +42,7 @@ struct raft;
 enum {
     SNAPSHOT_PIECE = 256 << 10, // bytes in one request
 };
-#define SNAPSHOT_MAX (SIZE_MAX / 2) // bytes; in effect, no limit
+constexpr size_t SNAPSHOT_MAX = SIZE_MAX / 2; // bytes; in effect, no limit
 
 // Replaces the entries up to `index` with `state` (copied), the result of
 // applying them. Does nothing if the log has a snapshot that is as new.
@@ -56,9 +55,9 @@ bool snapshot_next(struct raft *r, unsigned to, Raft__SnapshotRequest *out,
 
 // Answers the leader (I1 to I7). The owner loads the snapshot into its state
 // machine if log.snapshot_index is above the last applied entry (I8).
-Raft__SnapshotReply snapshot_on_request(struct raft *r,
-                                        const Raft__SnapshotRequest *request,
-                                        int64_t now_ms);
+[[nodiscard]] Raft__SnapshotReply
+snapshot_on_request(struct raft *r, const Raft__SnapshotRequest *request,
+                    int64_t now_ms);
 
 // Handles the reply of server `from` to `request`. NULL: the reply was lost.
 void snapshot_on_reply(struct raft *r, unsigned from,

@@ -12,7 +12,6 @@
 #ifndef LAB3_RAFT_STATE_H
 #define LAB3_RAFT_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/random.h"

@@ -214,7 +214,7 @@ static int summarize_record(void *summary, struct slice bytes)
 
 int storage_summarize(struct disk *d, struct storage_summary *out)
 {
-    *out = (struct storage_summary){0};
+    *out = (struct storage_summary){};
     struct buf file;
     buf_init(&file, SIZE_MAX / 2);
     int err = disk_get(d, JOURNAL, &file);

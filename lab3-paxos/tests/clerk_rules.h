@@ -6,7 +6,6 @@
 #ifndef LAB3_TESTS_CLERK_RULES_H
 #define LAB3_TESTS_CLERK_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/rpc/rpc.h"

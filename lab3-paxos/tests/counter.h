@@ -5,7 +5,6 @@
 #ifndef LAB3_TESTS_COUNTER_H
 #define LAB3_TESTS_COUNTER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"

@@ -15,7 +15,7 @@ static const struct cluster_lab lab = {"lab3", "lab3", roles,
 static void restarted_peers_do_not_vote(struct cluster *c)
 {
     static const struct guarded all[] = {
-        {"s1", "paxos-peer"}, {"s2", "paxos-peer"}, {"s3", "paxos-peer"}, {0}};
+        {"s1", "paxos-peer"}, {"s2", "paxos-peer"}, {"s3", "paxos-peer"}, {}};
     cluster_flags(c, FAULT_SHARED);
     struct peers *p = peers_begin(c, 3);
     for (int64_t instance = 0; instance < 3; instance++)
@@ -28,7 +28,7 @@ static void restarted_peers_do_not_vote(struct cluster *c)
 static void restarts_lose_no_write(struct cluster *c)
 {
     static const struct guarded all[] = {
-        {"s1", "kvd"}, {"s2", "kvd"}, {"s3", "kvd"}, {0}};
+        {"s1", "kvd"}, {"s2", "kvd"}, {"s3", "kvd"}, {}};
     start_guarded(c, all);
     start_clerks(c, "k1 k3", "s1,s2,s3");
     start_clerks(c, "k2", "s3,s2,s1");

@@ -63,7 +63,7 @@ static bool merge(void)
 // The sender knows of only one peer.
 static bool merge_one_entry(void)
 {
-    uint64_t needs[PAXOS_PEERS_MAX] = {0};
+    uint64_t needs[PAXOS_PEERS_MAX] = {};
     unsigned peer = sequence_pick(peers);
     needs[peer] = pick_entry();
     judged_learner_merge(needs, peers);

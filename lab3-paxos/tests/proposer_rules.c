@@ -206,8 +206,8 @@ static void check_ballots(void)
 
 // These two fail the test because proposer_value is wrong. Use the first if the
 // fields are as the header describes them, and the second otherwise.
-static _Noreturn void fail_at_getter(const struct rule_text *rule,
-                                     struct slice wanted)
+[[noreturn]] static void fail_at_getter(const struct rule_text *rule,
+                                        struct slice wanted)
 {
     unit_call("proposer_value()");
     struct slice value = proposer_value(&proposer);
@@ -216,8 +216,8 @@ static _Noreturn void fail_at_getter(const struct rule_text *rule,
               shown_value(value), shown_value(wanted));
 }
 
-static _Noreturn void fail_at_vote(const struct rule_text *rule,
-                                   struct slice wanted, const char *remark)
+[[noreturn]] static void fail_at_vote(const struct rule_text *rule,
+                                      struct slice wanted, const char *remark)
 {
     rule_fail(__FILE__, __LINE__, rule,
               "proposer_value now returns %s; expected %s (`adopted` is %s, "

@@ -66,7 +66,7 @@ static void survives_generated_faults(struct cluster *c)
 static void run_without_snapshots(struct cluster *c, unsigned spared)
 {
     struct swarm_promise promised = promise;
-    promised.bounds = (struct swarm_bounds){0};
+    promised.bounds = (struct swarm_bounds){};
     promised.spared = spared;
     promised.holds_back = swarm_draws(c, "messages are held back", 25);
     start_on_raft_with(c, swarm_draws(c, "five servers", 35) ? 5 : 3,

@@ -1,6 +1,5 @@
 // master_program.c - the commands that serve and show masters: see admin.h.
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,6 @@
 #ifndef LAB4_MEMBERS_H
 #define LAB4_MEMBERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab4-shardkv/api.pb-c.h"

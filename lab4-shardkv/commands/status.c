@@ -1,7 +1,6 @@
 #include "lab4-shardkv/commands/status.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -136,7 +136,7 @@ char *joining_log_end(const char *folder, const char *log)
     buf_init(&all, LOG_MAX);
     struct disk *disk = NULL;
     if (disk_open(folder, &disk) == ERR_OK)
-        disk_get(disk, log, &all); // else there is nothing to show
+        (void)disk_get(disk, log, &all); // else there is nothing to show
     disk_close(disk);
     size_t size = all.size < LOG_END ? all.size : LOG_END;
     char *end = xcalloc(1, size + 1);

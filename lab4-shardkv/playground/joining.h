@@ -3,7 +3,6 @@
 #ifndef LAB4_JOINING_H
 #define LAB4_JOINING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab4-shardkv/master_clerk.h"

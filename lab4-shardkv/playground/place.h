@@ -5,7 +5,6 @@
 #ifndef LAB4_PLACE_H
 #define LAB4_PLACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct options;

@@ -291,7 +291,7 @@ int command_cluster(const struct arguments *arguments)
 {
     // STAFF BEGIN
     const struct options *o = options_of(arguments);
-    struct engine_spec log = {0};
+    struct engine_spec log = {};
     char *wrong = raft_engine_options(o->log, o->disk, o->start, &log);
     if (wrong == NULL)
         wrong = place_check_groups(o);

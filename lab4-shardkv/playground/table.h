@@ -7,7 +7,6 @@
 #ifndef LAB4_TABLE_H
 #define LAB4_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -34,7 +34,7 @@ static void shards_are_shared_evenly(void *arg)
 {
     uint64_t gids[] = {900, 3, UINT64_MAX, 77, 4, 1, 512, 33, 2, 6, 1000, 34};
     enum { COUNT = sizeof gids / sizeof gids[0] };
-    uint64_t owners[SHARDS] = {0};
+    uint64_t owners[SHARDS] = {};
     for (size_t n = 1; n <= COUNT; n++)
         judged_balance(owners, SHARDS, gids, n);
     for (size_t n = COUNT - 1; n >= 1; n--)
@@ -62,7 +62,7 @@ static void try_all_owners(const uint64_t *gids, size_t groups, size_t shards,
 {
     uint64_t choices[FEW_GROUPS + 2] = {0, 12};
     memcpy(&choices[2], gids, groups * sizeof *gids);
-    size_t digits[FEW_SHARDS] = {0};
+    size_t digits[FEW_SHARDS] = {};
     do {
         uint64_t owners[FEW_SHARDS];
         for (size_t s = 0; s < shards; s++)

@@ -2,7 +2,6 @@
 #ifndef LAB4_TESTS_CONFIGS_H
 #define LAB4_TESTS_CONFIGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

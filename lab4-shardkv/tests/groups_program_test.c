@@ -3,7 +3,6 @@
 #include "grading/harness/check/shell.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -276,7 +275,7 @@ END_TEST
 START_TEST(the_playground_keeps_the_users_files)
 {
     const struct table empty = {.count = 0};
-    struct place place = {0};
+    struct place place = {};
     shell_begin("lab4");
     ck_assert_int_eq(place_claim(&place, "c"), 0);
     ck_assert_int_eq(shell_run("echo mine >c/f"), 0);

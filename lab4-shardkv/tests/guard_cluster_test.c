@@ -21,7 +21,7 @@ static void restarts_lose_no_write(struct cluster *c)
                                          {"a1", server},
                                          {"a2", server},
                                          {"a3", server},
-                                         {0}};
+                                         {}};
     start_guarded(c, all);
     cluster_start_clerks(c, "adm", "--role admin --tick %d",
                          (int)cluster_tick_ms());

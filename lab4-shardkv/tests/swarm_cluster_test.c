@@ -6,7 +6,7 @@
 static struct swarm_bounds bounds(void)
 {
     if (form_is_open())
-        return (struct swarm_bounds){0};
+        return (struct swarm_bounds){};
     return (struct swarm_bounds){.memory_bytes = 20 << 20,
                                  .copies = 8,
                                  .needs_all = true,

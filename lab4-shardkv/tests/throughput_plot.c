@@ -175,7 +175,7 @@ static void save_chart(struct cluster *c, const struct point *points)
 static void plot_throughput(struct cluster *c)
 {
     start_groups(c, GROUPS);
-    struct user users[CLIENTS] = {0};
+    struct user users[CLIENTS] = {};
     for (struct user *u = users; u < users + CLIENTS; u++) {
         snprintf(u->name, sizeof u->name, "k%d", (int)(u - users) + 1);
         start_clerks(c, u->name); // one process would share one bandwidth

@@ -182,7 +182,7 @@ static void draw_partition(struct world *w)
 // lack decisions of the first.
 static void run_round(struct world *w)
 {
-    unsigned of_prepare[GROUPS_MAX] = {0};
+    unsigned of_prepare[GROUPS_MAX] = {};
     for (unsigned group = 0; group < w->groups; group++) {
         of_prepare[group] = draw_rule(w, group, "Groups.Prepare");
         draw_rule(w, group, "Groups.Finish");

@@ -18,7 +18,6 @@
 #ifndef LAB4_TXN_APPLY_H
 #define LAB4_TXN_APPLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/kv/api.pb-c.h"
@@ -33,21 +32,24 @@ bool txn_log_apply(void *shards, struct slice operation, struct buf *reply);
 
 // Puts an entry into the log, and waits until this server has applied it.
 // Returns the answer (owned), or NULL if the outcome is unknown.
-Txn__Answer *txn_log_submit(struct replica *r, const Txn__Entry *entry,
-                            int64_t deadline_ms);
+[[nodiscard]] Txn__Answer *
+txn_log_submit(struct replica *r, const Txn__Entry *entry, int64_t deadline_ms);
 
 // Like txn_log_submit, for an entry that requests locks. If it is blocked,
 // waits for the locks until `locks_ms`, and then returns WAIT. `ticket` points
 // to the entry's ticket field, which this function sets.
-Txn__Answer *txn_log_lock(struct replica *r, const Txn__Entry *entry,
-                          uint64_t *ticket, int64_t deadline_ms,
-                          int64_t locks_ms);
+[[nodiscard]] Txn__Answer *txn_log_lock(struct replica *r,
+                                        const Txn__Entry *entry,
+                                        uint64_t *ticket, int64_t deadline_ms,
+                                        int64_t locks_ms);
 
 // Like txn_log_lock, but withdraws an entry that is still blocked at
 // `locks_ms`. The answer is then WAIT for a Begin, and AGAIN for a Prepare.
-Txn__Answer *txn_log_lock_or_withdraw(struct replica *r,
-                                      const Txn__Entry *entry, uint64_t *ticket,
-                                      int64_t deadline_ms, int64_t locks_ms);
+[[nodiscard]] Txn__Answer *txn_log_lock_or_withdraw(struct replica *r,
+                                                    const Txn__Entry *entry,
+                                                    uint64_t *ticket,
+                                                    int64_t deadline_ms,
+                                                    int64_t locks_ms);
 
 // Withdraws the blocked entry that has this ticket. If `ticket` is NULL,
 // withdraws all that this group coordinates.

@@ -9,7 +9,6 @@
 // recognize a retry. The last section lets a test drive a clerk by RPC.
 #include "lab4-shardkv/transactions/clerk.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/clerks/calls.h"

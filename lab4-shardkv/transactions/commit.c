@@ -10,7 +10,6 @@
 // second. commit.h has their contracts and rules.
 #include "lab4-shardkv/transactions/commit.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/rpc/rpc.h"

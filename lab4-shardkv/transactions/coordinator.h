@@ -13,7 +13,6 @@
 #ifndef LAB4_TXN_COORDINATOR_H
 #define LAB4_TXN_COORDINATOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -45,28 +44,30 @@ struct coordinator {
 // need not wait for phase two: the participants' keys are locked until they
 // have the new values. A refusal promises that this request did not run and
 // will not run; a coordinator that is not certain answers WAIT.
-Txn__Answer *coordinator_run(const struct coordinator *c,
-                             const Txn__Transaction *txn, int64_t deadline_ms);
+[[nodiscard]] Txn__Answer *coordinator_run(const struct coordinator *c,
+                                           const Txn__Transaction *txn,
+                                           int64_t deadline_ms);
 
 // Runs phase one (commit_decide) after this group's vote `begun`. `votes_ms` is
 // the deadline for votes, which also limits the participants' wait for locks.
 // Large messages extend it, and each call's timeout.
-Txn__Answer *coordinator_decide(const struct coordinator *c,
-                                const Txn__Answer *begun, int64_t votes_ms);
+[[nodiscard]] Txn__Answer *coordinator_decide(const struct coordinator *c,
+                                              const Txn__Answer *begun,
+                                              int64_t votes_ms);
 
 // --- The group's log -------------------------------------------------------
 
 // Puts an entry (borrowed) into the log, and waits until this server has
 // applied it. Returns the entry's answer, owned. NULL: it timed out, and the
 // entry may or may not be in the log, now or later.
-Txn__Answer *coordinator_submit(const struct coordinator *c,
-                                const Txn__Entry *entry);
+[[nodiscard]] Txn__Answer *coordinator_submit(const struct coordinator *c,
+                                              const Txn__Entry *entry);
 
 // Submits a Decide entry for this attempt, and returns as coordinator_submit
 // does. `answer` is borrowed; NULL aborts the attempt and records no answer.
-Txn__Answer *coordinator_submit_decide(const struct coordinator *c,
-                                       const Txn__Number *number,
-                                       const Txn__Answer *answer);
+[[nodiscard]] Txn__Answer *
+coordinator_submit_decide(const struct coordinator *c,
+                          const Txn__Number *number, const Txn__Answer *answer);
 
 // Logs that participants have these decisions (borrowed), unless `count` is 0.
 void coordinator_submit_confirm(const struct coordinator *c,

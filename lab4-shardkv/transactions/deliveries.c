@@ -13,7 +13,6 @@
 // many calls to that group have failed in a row (`failures`).
 #include "lab4-shardkv/transactions/deliveries.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/rpc/rpc.h"

@@ -14,7 +14,6 @@
 #ifndef LAB4_TXN_DEPARTED_GROUPS_H
 #define LAB4_TXN_DEPARTED_GROUPS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #ifndef LAB4_TXN_DUPLICATES_H
 #define LAB4_TXN_DUPLICATES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab4-shardkv/transactions/peer.pb-c.h"
@@ -23,9 +22,9 @@ struct replica;
 // Returns the answer to a duplicate Prepare (owned), or NULL if the request has
 // to go through the log. In either case, sets *clock to the group's clock,
 // from which its timestamps are taken.
-Txn__Answer *repeats_prepare(const struct replica *r,
-                             const Txn__PrepareRequest *request,
-                             uint64_t *clock);
+[[nodiscard]] Txn__Answer *repeats_prepare(const struct replica *r,
+                                           const Txn__PrepareRequest *request,
+                                           uint64_t *clock);
 
 // Whether this group has applied all endings that the Finish has for it. If
 // not, the request has to go through the log.

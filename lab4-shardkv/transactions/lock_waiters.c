@@ -55,7 +55,7 @@ void tickets_free(struct tickets *t)
 
 void tickets_open(struct tickets *t, struct ticket *ticket)
 {
-    *ticket = (struct ticket){0};
+    *ticket = (struct ticket){};
     cond_init(&ticket->answered);
     mutex_lock(&t->lock);
     ticket->number = ++t->last_number;

@@ -10,7 +10,6 @@
 #ifndef LAB4_TXN_LOCK_WAITERS_H
 #define LAB4_TXN_LOCK_WAITERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/cond.h"
@@ -35,8 +34,8 @@ void tickets_free(struct tickets *t); // close all tickets first; NULL is fine
 // come before the submission returns.
 void tickets_open(struct tickets *t, struct ticket *ticket);
 // Returns the answer (owned), or NULL at the deadline or after tickets_stop.
-Txn__Answer *tickets_wait(struct tickets *t, struct ticket *ticket,
-                          int64_t deadline_ms);
+[[nodiscard]] Txn__Answer *
+tickets_wait(struct tickets *t, struct ticket *ticket, int64_t deadline_ms);
 // Ends the use of a ticket. An answer that arrives later is dropped.
 void tickets_close(struct tickets *t, struct ticket *ticket);
 

@@ -31,8 +31,6 @@
 #ifndef LAB4_TXN_LOCKS_H
 #define LAB4_TXN_LOCKS_H
 
-#include <stdbool.h>
-
 #include "common/kv/api.pb-c.h"
 #include "lab4-shardkv/transactions/log.pb-c.h"
 
@@ -40,21 +38,22 @@ struct txns;
 
 // Admits a new subtransaction, and takes ownership of it. Returns YES if it
 // holds its locks, WAIT if it is blocked, or else its result or refusal.
-Txn__Answer *locks_arrive(struct txns *t, Txn__Subtransaction *subtxn);
+[[nodiscard]] Txn__Answer *locks_arrive(struct txns *t,
+                                        Txn__Subtransaction *subtxn);
 
 // Lets waiting subtransactions proceed (X14), and answers their threads.
 // Call this whenever locks have been freed or subtransactions removed.
 void locks_wake(struct txns *t);
 
 // Returns the vote of a subtransaction that holds its locks.
-Txn__Answer *locks_vote(const struct txns *t,
-                        const Txn__Subtransaction *subtxn);
+[[nodiscard]] Txn__Answer *locks_vote(const struct txns *t,
+                                      const Txn__Subtransaction *subtxn);
 
 // Whether a single operation (a Get or Put) has to wait for locks.
 bool locks_block(const struct txns *t, const Kv__Operation *operation);
 
 // Runs a single operation, now or when its turn comes. Returns an answer with
 // `single` set; or WAIT, AGAIN, WRONG_GROUP, or OVER for an old duplicate.
-Txn__Answer *locks_queue(struct txns *t, const Txn__Queue *queue);
+[[nodiscard]] Txn__Answer *locks_queue(struct txns *t, const Txn__Queue *queue);
 
 #endif

@@ -17,8 +17,6 @@
 #ifndef LAB4_TXN_MOVES_H
 #define LAB4_TXN_MOVES_H
 
-#include <stdbool.h>
-
 #include "lab4-shardkv/transactions/log.pb-c.h"
 
 struct txns;

@@ -14,7 +14,6 @@
 #ifndef LAB4_TXN_NEIGHBORS_H
 #define LAB4_TXN_NEIGHBORS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -20,7 +20,6 @@
 #ifndef LAB4_TXN_OVER_H
 #define LAB4_TXN_OVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct txns;

@@ -18,7 +18,6 @@
 #include "lab4-shardkv/transactions/recovery.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/rpc/rpc.h"

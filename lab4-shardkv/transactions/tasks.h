@@ -8,7 +8,6 @@
 #ifndef LAB4_TXN_TASKS_H
 #define LAB4_TXN_TASKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

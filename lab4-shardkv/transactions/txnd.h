@@ -10,7 +10,6 @@
 #define LAB4_TXN_TXND_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

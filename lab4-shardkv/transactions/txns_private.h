@@ -37,8 +37,10 @@ Txn__Coordinator *state_ensure_coordinator(struct txns *t, uint64_t gid);
 
 // Returns a subtransaction (owned) with copies of the arguments. Assigns this
 // group's next number if `number` is NULL, and a timestamp if `txn` has none.
-Txn__Subtransaction *subtxn_new(struct txns *t, const Txn__Number *number,
-                                const Txn__Transaction *txn, uint64_t ticket);
+[[nodiscard]] Txn__Subtransaction *subtxn_new(struct txns *t,
+                                              const Txn__Number *number,
+                                              const Txn__Transaction *txn,
+                                              uint64_t ticket);
 // The state owns a subtransaction from subtxn_add until subtxn_remove.
 void subtxn_add(struct txns *t, Txn__Subtransaction *subtxn);
 void subtxn_remove(struct txns *t, Txn__Subtransaction *subtxn);
@@ -56,8 +58,8 @@ bool txns_is_older(const Txn__Subtransaction *a, const Txn__Subtransaction *b);
 
 // Attaches a retry to its existing subtransaction, whose ticket becomes
 // `ticket`. Returns the YES vote, or WAIT.
-Txn__Answer *subtxn_join(const struct txns *t, Txn__Subtransaction *subtxn,
-                         uint64_t ticket);
+[[nodiscard]] Txn__Answer *
+subtxn_join(const struct txns *t, Txn__Subtransaction *subtxn, uint64_t ticket);
 
 // Answers the thread that waits with this ticket, and frees the answer.
 void subtxn_answer(const struct txns *t, uint64_t ticket, Txn__Answer *answer);
@@ -68,7 +70,7 @@ void txns_record(struct txns *t, const Txn__Transaction *txn,
                  const Txn__Answer *answer);
 // Unpacks an answer from a session; the caller owns it. Its status is BAD_TXN
 // if the bytes are the answer to a Put.
-Txn__Answer *txns_recorded(struct slice packed);
+[[nodiscard]] Txn__Answer *txns_recorded(struct slice packed);
 
 // X10: removes and frees a subtransaction that holds its locks at the
 // coordinator group, and keeps the decision until all participants confirm it.

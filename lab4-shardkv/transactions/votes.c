@@ -7,7 +7,6 @@
 // have no state, so any thread may call them.
 #include "lab4-shardkv/transactions/votes.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/runtime/alloc.h"

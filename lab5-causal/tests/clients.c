@@ -35,7 +35,7 @@ const struct cluster_lab lab5 = {
 // An audit ends before servers have to converge, so it never demands that.
 static void read_back(void *run)
 {
-    _Static_assert((int)AUDIT_SIMULATED_TICKS < (int)SOON, "see above");
+    static_assert((int)AUDIT_SIMULATED_TICKS < (int)SOON, "see above");
     struct run *r = run;
     if (!run_is_idle(r, 0))
         return;

@@ -96,7 +96,7 @@ static void start_request(struct mix *m, bool put, int client, int server,
     run_start(m->r, put, client, server, key);
 }
 
-static _Noreturn void fail_unanswered(struct mix *m, int index)
+[[noreturn]] static void fail_unanswered(struct mix *m, int index)
 {
     const struct op *o = &m->r->ops[index];
     if (m->step >= STEP_GOSSIP)
@@ -323,7 +323,7 @@ static bool have_converged(struct mix *m, struct anomaly *why)
 
 // A write that never arrives is a wrong answer, but a late one is not. So the
 // servers get a second chance first, without any faults.
-static _Noreturn void fail_as_late(struct mix *m, const struct anomaly *why)
+[[noreturn]] static void fail_as_late(struct mix *m, const struct anomaly *why)
 {
     struct run *r = m->r;
     cluster_log(r->c, "the time for convergence is over");

@@ -3,7 +3,6 @@
 // `cid` serve (echo.h), and the harness spoils what is between them.
 #include <inttypes.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

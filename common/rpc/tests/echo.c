@@ -1,7 +1,6 @@
 #include "common/rpc/tests/echo.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,6 @@
 #ifndef COMMON_RPC_TESTS_RAW_H
 #define COMMON_RPC_TESTS_RAW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -98,7 +98,7 @@ bool raw_send(int fd, struct slice bytes)
 bool raw_send_fd(int fd, struct slice bytes, int passed, int count)
 {
     ck_assert_int_le(count, PASSED_MAX);
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(PASSED_MAX * sizeof(int))];
+    alignas(struct cmsghdr) char control[CMSG_SPACE(PASSED_MAX * sizeof(int))];
     struct iovec part = {(void *)(uintptr_t)bytes.data, bytes.size};
     struct msghdr message = {.msg_iov = &part,
                              .msg_iovlen = 1,

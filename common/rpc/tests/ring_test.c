@@ -294,7 +294,7 @@ END_TEST
 // --- Death -------------------------------------------------------------------
 
 // Event i has i % 500 bytes of the value i, so that a torn one shows.
-static _Noreturn void write_for_ever(struct ring *r)
+[[noreturn]] static void write_for_ever(struct ring *r)
 {
     unsigned char body[512];
     for (uint64_t i = trace_ring_next(r->ring);; i++) {

@@ -242,7 +242,7 @@ START_TEST(a_bad_reply_does_not_disturb_the_others_of_a_gather)
     SayRequest request = SAY_REQUEST__INIT;
     request.text = "all";
     for (size_t i = 0; i < sizeof acts / sizeof *acts; i++) {
-        struct votes votes = {0};
+        struct votes votes = {};
         fake_set(s.fake, acts[i]);
         size_t heard = rpc_gather(s.w.me, to, 3, &say, &request.base,
                                   clock_now_ms() + LONG_MS, count_vote, &votes);

@@ -96,7 +96,7 @@ START_TEST(signals_disturb_neither_side)
                               1 << 20);
     }
     ck_assert_int_gt(atomic_load(&alarms), 20);
-    setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){}, NULL);
     for (enum world_node i = ANN; i <= CID; i++) {
         world_stop(&w, i);
         world_expect_end(&w, i, 0);
@@ -192,7 +192,7 @@ START_TEST(large_frames_pass_through_tiny_buffers)
                             64 << 10, 1 << 20, most};
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++)
         expect_echo(&s, sizes[i]);
-    setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){}, NULL);
     stage_release(&s);
 }
 END_TEST

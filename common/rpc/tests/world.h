@@ -7,7 +7,6 @@
 #ifndef COMMON_RPC_TESTS_WORLD_H
 #define COMMON_RPC_TESTS_WORLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

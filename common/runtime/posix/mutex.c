@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <link.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,12 +29,12 @@ enum {
 };
 
 // What this thread holds: the one that it locked last comes first.
-static _Thread_local struct mutex_impl *held;
+static thread_local struct mutex_impl *held;
 
 static atomic_int blocked;
 
-static _Thread_local const struct mutex_impl *wanted;
-static _Thread_local int64_t wanted_since_ms;
+static thread_local const struct mutex_impl *wanted;
+static thread_local int64_t wanted_since_ms;
 
 const struct mutex_impl *mutex_impl_wanted(int64_t *since_ms)
 {
@@ -51,7 +50,7 @@ int mutex_impl_blocked(void)
 static int this_thread(void)
 {
     // Asked once a thread: a system call costs more than the whole lock.
-    static _Thread_local int number;
+    static thread_local int number;
     if (number == 0)
         number = gettid();
     return number;
@@ -127,8 +126,8 @@ void mutex_impl_fail(const struct mutex_impl *m, const char *mistake,
     abort();
 }
 
-static _Noreturn void fail(const struct mutex_impl *m, const char *mistake,
-                           const void *place)
+[[noreturn]] static void fail(const struct mutex_impl *m, const char *mistake,
+                              const void *place)
 {
     postmortem_note(xasprintf("a mutex was %s", mistake));
     mutex_impl_fail(m, mistake, place, "");

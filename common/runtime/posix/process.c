@@ -120,7 +120,7 @@ void process_continue(struct process *p)
 // comes later sees it as well.
 static bool has_changed(struct process *p, int changes)
 {
-    siginfo_t info = {0};
+    siginfo_t info = {};
     mutex_lock(&p->lock);
     bool changed = p->reaped;
     if (!changed &&
@@ -192,7 +192,7 @@ static void reap_locked(struct process *p)
     // the group's number from being given to others.
     signal_locked(p, SIGKILL);
 
-    siginfo_t info = {0};
+    siginfo_t info = {};
     int failed = -1;
     do
         failed = waitid(P_PID, (id_t)p->id, &info, WEXITED);
@@ -341,12 +341,12 @@ char *process_own_path(void)
     return xstrdup(path);
 }
 
-_Noreturn void process_leave(int status)
+[[noreturn]] void process_leave(int status)
 {
     _exit(status);
 }
 
-_Noreturn void process_die(void)
+[[noreturn]] void process_die(void)
 {
     kill(getpid(), SIGKILL);
     for (;;)

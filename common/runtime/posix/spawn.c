@@ -13,7 +13,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -129,7 +128,7 @@ static int open_descriptors(struct plan *p, const char *output)
 
 static int plan_init(struct plan *p, const struct process_spec *spec)
 {
-    struct rlimit files = {0};
+    struct rlimit files = {};
     getrlimit(RLIMIT_NOFILE, &files);
     *p = (struct plan){
         .argv = spec->argv,
@@ -149,7 +148,7 @@ static int plan_init(struct plan *p, const struct process_spec *spec)
     return err;
 }
 
-static _Noreturn void report(const struct plan *p, int number)
+[[noreturn]] static void report(const struct plan *p, int number)
 {
     // Into an empty pipe, so all of it or nothing. If nothing: the parent is
     // gone, and so are we in a moment.
@@ -196,7 +195,7 @@ static void die_with_parent(pid_t parent)
         kill(getpid(), SIGKILL);
 }
 
-static _Noreturn void child_main(const struct plan *p)
+[[noreturn]] static void child_main(const struct plan *p)
 {
     if (!p->survives)
         die_with_parent(p->parent);

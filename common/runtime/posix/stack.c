@@ -27,7 +27,7 @@ enum {
 };
 
 static atomic_bool is_listening;
-static _Thread_local const void *blamed; // see stack_blame_mutex
+static thread_local const void *blamed; // see stack_blame_mutex
 
 // The first mutex that a handler or thread left locked. The failure comes
 // later, when the node's trace may have dropped the note, so it is sent again.
@@ -36,7 +36,7 @@ static atomic_bool is_abandoned_due;
 
 struct stack_task *stack_task(void)
 {
-    static _Thread_local struct stack_task task;
+    static thread_local struct stack_task task;
     return &task;
 }
 

@@ -7,7 +7,6 @@
 #ifndef COMMON_RUNTIME_SIM_CODE_H
 #define COMMON_RUNTIME_SIM_CODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct sim_code {

@@ -10,7 +10,6 @@
 #define COMMON_RUNTIME_SIM_COROUTINE_H
 
 #include <setjmp.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <ucontext.h>
 

@@ -2,7 +2,6 @@
 #ifndef COMMON_RUNTIME_SIM_DIGEST_H
 #define COMMON_RUNTIME_SIM_DIGEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

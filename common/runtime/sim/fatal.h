@@ -7,6 +7,6 @@
 void fatal_watch(void);
 
 // As abort(), for who has said all there is to say.
-_Noreturn void fatal_end(void);
+[[noreturn]] void fatal_end(void);
 
 #endif

@@ -7,8 +7,6 @@
 #ifndef COMMON_RUNTIME_SIM_FILES_H
 #define COMMON_RUNTIME_SIM_FILES_H
 
-#include <stdbool.h>
-
 struct process;
 
 // Call when a node has exited or been killed.

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 #include <malloc.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -441,7 +441,7 @@ void free(void *p)
 void *calloc(size_t count, size_t size)
 {
     size_t all;
-    if (__builtin_mul_overflow(count, size, &all)) {
+    if (ckd_mul(&all, count, size)) {
         errno = ENOMEM;
         return NULL;
     }

@@ -13,7 +13,6 @@
 #ifndef COMMON_RUNTIME_SIM_HEAP_H
 #define COMMON_RUNTIME_SIM_HEAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

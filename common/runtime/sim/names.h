@@ -9,7 +9,6 @@
 #ifndef COMMON_RUNTIME_SIM_NAMES_H
 #define COMMON_RUNTIME_SIM_NAMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 // Returns the number of changes so far.

@@ -2,8 +2,6 @@
 #ifndef COMMON_RUNTIME_SIM_PEEK_H
 #define COMMON_RUNTIME_SIM_PEEK_H
 
-#include <stdbool.h>
-
 struct process;
 
 // Called when a node's state may have changed: a thread has released its last

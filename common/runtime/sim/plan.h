@@ -16,7 +16,6 @@
 #ifndef COMMON_RUNTIME_SIM_PLAN_H
 #define COMMON_RUNTIME_SIM_PLAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef COMMON_RUNTIME_SIM_RECORD_H
 #define COMMON_RUNTIME_SIM_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #ifndef COMMON_RUNTIME_SIM_SIM_H
 #define COMMON_RUNTIME_SIM_SIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/process.h"
@@ -146,13 +145,13 @@ void sim_blame_abandoned_mutex(const void *place);
 // A thread of `node`, ready to run; NULL if memory is out.
 struct thread *sim_thread_new(struct process *node, const char *name,
                               void (*fn)(void *arg), void *arg);
-_Noreturn void sim_thread_end(void);    // as if its function had returned
+[[noreturn]] void sim_thread_end(void); // as if its function had returned
 void sim_thread_free(struct thread *t); // it is done
 struct process *sim_node_new(struct process *parent);
 // Ends a node and those it spawned: their threads never run again. Returns
 // even if the caller is one of them; it should then call sim_leave.
 void sim_node_end(struct process *node, struct process_end end);
-_Noreturn void sim_leave(void);
+[[noreturn]] void sim_leave(void);
 void sim_on_node_end(void (*hook)(struct process *node)); // the transport's
 bool sim_is_lab(const void *where); // is it in the node program's own code?
 

@@ -10,8 +10,6 @@
 #ifndef COMMON_RUNTIME_SIM_SNAPSHOT_H
 #define COMMON_RUNTIME_SIM_SNAPSHOT_H
 
-#include <stdbool.h>
-
 // False under a sanitizer or valgrind, which manage their own memory; where
 // /proc is missing or does not show which pages have been touched; and where
 // the system refuses close_range.
@@ -27,6 +25,6 @@ void sim_snapshot_take(void (*control)(void *arg), void *arg);
 void sim_snapshot_run(void);
 
 // Ends the run. Any thread of any node may call it.
-_Noreturn void sim_snapshot_leave(void);
+[[noreturn]] void sim_snapshot_leave(void);
 
 #endif

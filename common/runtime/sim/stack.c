@@ -1,7 +1,6 @@
 // stack.c - in a simulation, a waiting thread's frame pointers give its stack.
 #include "common/runtime/stack.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "common/runtime/alloc.h"

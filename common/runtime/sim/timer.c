@@ -1,6 +1,5 @@
 #include "common/runtime/sim/timer.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/runtime/alloc.h"

@@ -1,7 +1,6 @@
 #include "common/runtime/sim/waits.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,7 +7,6 @@
 #ifndef COMMON_RUNTIME_SIM_WAITS_H
 #define COMMON_RUNTIME_SIM_WAITS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 
@@ -38,7 +37,7 @@ size_t sim_explain_mutex(const struct thread *t, struct wait_cause *out,
 void sim_print_waits(FILE *out, bool all);
 
 // Nobody can run, now or later: prints the graph, and ends the program.
-_Noreturn void sim_dead_lock(void);
+[[noreturn]] void sim_dead_lock(void);
 
 // "s1/pinger": a thread and its node. Static, until the fourth call from now.
 const char *sim_thread_text(const struct thread *t);

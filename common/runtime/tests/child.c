@@ -45,7 +45,7 @@ static void die(const char *what)
 
 struct child_end child_run(void (*fn)(const void *arg), const void *arg)
 {
-    struct child_end end = {0};
+    struct child_end end = {};
     int text[2];
     if (pipe(text) != 0)
         die("pipe");
@@ -58,7 +58,7 @@ struct child_end child_run(void (*fn)(const void *arg), const void *arg)
         dup2(text[1], STDERR_FILENO);
         close(text[0]);
         close(text[1]);
-        setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+        setrlimit(RLIMIT_CORE, &(struct rlimit){});
         fn(arg);
         _exit(0);
     }

@@ -2,7 +2,6 @@
 // or nothing, never a mixture.
 #include <fcntl.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -74,9 +73,9 @@ static void crash_in_change(const void *arg)
     struct disk *d = open_disk();
     child_crash_at(crash->kind, 1);
     if (crash->remove)
-        disk_remove(d, "a");
+        (void)disk_remove(d, "a");
     else
-        disk_put(d, "a", slice_text("new"));
+        (void)disk_put(d, "a", slice_text("new"));
 }
 
 START_TEST(after_a_crash_the_value_is_old_or_new)
@@ -91,7 +90,7 @@ START_TEST(after_a_crash_the_value_is_old_or_new)
     };
     for (size_t i = 0; i < sizeof crashes / sizeof crashes[0]; i++) {
         struct disk *d = open_disk();
-        disk_remove(d, "a");
+        (void)disk_remove(d, "a"); // it may be missing
         if (crashes[i].before != NULL)
             put(d, "a", crashes[i].before);
         disk_close(d);

@@ -1,7 +1,6 @@
 // disk_test.c - the durable store; what a crash leaves of it: crash_test.c.
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -131,7 +131,7 @@ static void crash_in_flush(const void *arg)
     child_crash_at(crash->kind, 1); // writes "four" and some of the next
     add("four");
     add("fifth one");
-    journal_flush(journal);
+    (void)journal_flush(journal);
 }
 
 START_TEST(a_flush_happens_or_is_cut_short)
@@ -490,7 +490,7 @@ static void share_without_a_lock(const void *arg)
         _exit(1);
     self_get()->on_crash_point = let_a_thread_in;
     add("one");
-    journal_flush(journal);
+    (void)journal_flush(journal);
 }
 
 START_TEST(a_change_during_a_flush_aborts)

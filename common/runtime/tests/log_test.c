@@ -3,7 +3,6 @@
 // Each test logs in a child, whose stderr comes back as a text.
 #include <errno.h>
 #include <regex.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,6 @@
 // crash leaves of one: crash_test.c.
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

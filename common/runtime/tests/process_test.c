@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <grp.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +33,7 @@ END_TEST
 START_TEST(an_end_is_told_as_often_as_asked)
 {
     struct process *p = shell("exit 7");
-    struct process_end end = {0};
+    struct process_end end = {};
     ck_assert_int_eq(process_wait(p, CLOCK_NEVER, NULL), ERR_OK);
     ck_assert_int_eq(process_wait(p, 0, &end), ERR_OK);
     ck_assert_int_eq(end.code, 7);
@@ -131,7 +130,7 @@ START_TEST(one_thread_may_kill_what_another_waits_for)
     struct process *p = shell("exec sleep 1000");
     struct thread *t = NULL;
     ck_assert_int_eq(thread_start("killer", kill_it, p, &t), ERR_OK);
-    struct process_end end = {0};
+    struct process_end end = {};
     ck_assert_int_eq(process_wait(p, soon(), &end), ERR_OK);
     ck_assert_int_eq(end.signal, SIGKILL);
     thread_join(t);

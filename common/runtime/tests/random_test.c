@@ -43,7 +43,7 @@ START_TEST(each_number_below_comes_equally_often)
         SIDES = 6,
         EACH = 10000,
     };
-    int seen[SIDES] = {0};
+    int seen[SIDES] = {};
     struct random r;
     random_init(&r, 1);
     for (int i = 0; i < SIDES * EACH; i++)

@@ -34,7 +34,7 @@ struct process *shell(const char *script)
 
 struct process_end end_of(struct process *p)
 {
-    struct process_end end = {0};
+    struct process_end end = {};
     ck_assert_int_eq(process_wait(p, soon(), &end), ERR_OK);
     process_free(p);
     return end;

@@ -2,7 +2,6 @@
 #ifndef COMMON_RUNTIME_TESTS_SHELL_H
 #define COMMON_RUNTIME_TESTS_SHELL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/process.h"

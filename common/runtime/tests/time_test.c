@@ -1,6 +1,5 @@
 // time_test.c - the clock, and what ticks by it.
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/time.h>
 
@@ -48,7 +47,7 @@ START_TEST(a_sleep_is_not_shortened_by_signals)
     int64_t deadline_ms = clock_now_ms() + 30;
     clock_sleep_until_ms(deadline_ms);
     ck_assert_int_ge(clock_now_ms(), deadline_ms);
-    setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){}, NULL);
 }
 END_TEST
 
@@ -116,7 +115,7 @@ static int64_t collect_beats(struct beats *b)
 
 START_TEST(ticks_come_one_interval_apart)
 {
-    struct beats b = {0};
+    struct beats b = {};
     int64_t start_ms = collect_beats(&b);
     // Not before their time. How much later the machine's load decides.
     for (int i = 0; i < TICKS; i++)
@@ -158,7 +157,7 @@ static void take_a_while(void *arg)
 
 START_TEST(no_tick_runs_after_stop)
 {
-    struct slow s = {0};
+    struct slow s = {};
     mutex_init(&s.lock);
     cond_init(&s.begun);
     struct ticker *t = NULL;
@@ -190,7 +189,7 @@ START_TEST(a_ticker_stops_at_once_however_long_its_interval)
         ck_assert_int_eq(
             ticker_start("rare", intervals_ms[i], count_tick, &count, &t),
             ERR_OK);
-        struct beats b = {0};
+        struct beats b = {};
         (void)collect_beats(&b); // time enough for a tick that comes too early
         ticker_stop(t);
         ck_assert_int_eq(count, 0);

@@ -1,6 +1,5 @@
 // unlocked_test.c - no thread waits for other nodes while it holds a mutex.
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>

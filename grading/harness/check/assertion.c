@@ -14,7 +14,6 @@
 
 #include <ctype.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -189,7 +188,7 @@ static char *describe(char *condition, char *details)
 {
     if (details[0] == '\0')
         return describe_condition(condition);
-    struct comparison comparison = {0};
+    struct comparison comparison = {};
     char *values = skip_prefix(details, ": ");
     if (values != NULL && split_comparison(&comparison, condition, values))
         return describe_comparison(&comparison);

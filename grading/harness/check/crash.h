@@ -10,7 +10,6 @@
 #define GRADING_CHECK_CRASH_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "common/runtime/hint.h"

@@ -32,8 +32,8 @@ enum {
 
 const char *unit_text(const char *format, ...)
 {
-    static _Thread_local char texts[TEXTS][TEXT_BYTES];
-    static _Thread_local unsigned next;
+    static thread_local char texts[TEXTS][TEXT_BYTES];
+    static thread_local unsigned next;
     char *text = texts[next++ % TEXTS];
     va_list arguments;
     va_start(arguments, format);

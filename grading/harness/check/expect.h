@@ -15,7 +15,6 @@
 
 #include <check.h>
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 
 #include "common/runtime/buf.h"
 #include "grading/harness/check/scenario.h"
@@ -99,11 +98,10 @@ const char *unit_proto_enum(const ProtobufCEnumDescriptor *type, int value);
         mark_point();                                                          \
     } while (0)
 // Compares in 128 bits, which hold every signed and every unsigned integer. The
-// unary plus lets __auto_type accept a bit-field. `words` describes `sign`.
+// unary plus lets auto accept a bit-field. `words` describes `sign`.
 #define UNIT_NUMBER(got, sign, words, want, ...)                               \
-    UNIT_EXPECT(__auto_type, +(got), +(want),                                  \
-                (__int128)got_ sign(__int128) want_, unit_number("", got_),    \
-                unit_number(words, want_), __VA_ARGS__)
+    UNIT_EXPECT(auto, +(got), +(want), (__int128)got_ sign(__int128) want_,    \
+                unit_number("", got_), unit_number(words, want_), __VA_ARGS__)
 // Evaluating `holds` runs the test's helper. The recorded calls are counted
 // before that, so that unit_check_noted can tell whether the helper added one.
 #define UNIT_NOTED(holds, want)                                                \
@@ -113,8 +111,8 @@ const char *unit_proto_enum(const ProtobufCEnumDescriptor *type, int value);
     } while (0)
 
 // Fails the test with "DESCRIPTION is GOT; expected WANT".
-_Noreturn void unit_fail_value(const char *file, int line, const char *got,
-                               const char *want, const char *format, ...)
+[[noreturn]] void unit_fail_value(const char *file, int line, const char *got,
+                                  const char *want, const char *format, ...)
     UNIT_PRINTF(5);
 // Fails the test unless `holds` is true and a new call has been recorded.
 void unit_check_noted(const char *file, int line, unsigned calls_before,

@@ -18,8 +18,6 @@
 #ifndef GRADING_CHECK_FINDING_H
 #define GRADING_CHECK_FINDING_H
 
-#include <stdbool.h>
-
 // Each FINDING(NAME, ...) of findings.def becomes FINDING_NAME.
 enum finding {
 #define NUMBER(name, value)

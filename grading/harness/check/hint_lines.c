@@ -37,7 +37,7 @@ struct hint_list {
 // lab or a test. The caller frees the result.
 static char *place_of(const char *program, const struct hint *hint)
 {
-    struct stack_note note = {0};
+    struct stack_note note = {};
     struct source_stack stack;
     memcpy(note.frames, hint->frames, sizeof note.frames);
     source_find(&stack, program, &note);

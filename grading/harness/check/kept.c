@@ -6,7 +6,6 @@
 #include <fts.h>
 #include <glob.h>
 #include <spawn.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -293,11 +292,11 @@ char *kept_find(const char *base, const char *text,
                 void *arg)
 {
     char *pattern = xasprintf("%s/*/*/failure", base);
-    glob_t all = {0};
+    glob_t all = {};
     if (glob(pattern, 0, NULL, &all) != 0)
         all.gl_pathc = 0;
     const char *found = NULL;
-    struct timespec latest = {0};
+    struct timespec latest = {};
     for (size_t i = 0; i < all.gl_pathc; i++) {
         char *path = all.gl_pathv[i];
         char title[KEPT_TITLE_MAX];

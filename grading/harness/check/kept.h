@@ -6,7 +6,6 @@
 #ifndef COMMON_CHECK_KEPT_H
 #define COMMON_CHECK_KEPT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
 

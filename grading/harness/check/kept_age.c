@@ -127,7 +127,7 @@ void kept_age_note_run(const char *directory, const char *program,
 
 bool kept_origin_read(const char *directory, struct kept_origin *origin)
 {
-    *origin = (struct kept_origin){0};
+    *origin = (struct kept_origin){};
     FILE *file = kept_open(directory, "origin", "re");
     if (file == NULL)
         return false;
@@ -171,7 +171,7 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
 // `since_ns`. Unless `out` is NULL, also prints a warning with the first few.
 static size_t print_changed(FILE *out, int64_t since_ns)
 {
-    glob_t roots = {0};
+    glob_t roots = {};
     FTS *walk = glob("{lab*-*,common}", GLOB_BRACE, NULL, &roots) == 0
                     ? fts_open(roots.gl_pathv, FTS_PHYSICAL | FTS_NOCHDIR,
                                compare_names)

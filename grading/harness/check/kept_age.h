@@ -13,7 +13,6 @@
 #define GRADING_CHECK_KEPT_AGE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

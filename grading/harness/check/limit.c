@@ -59,7 +59,7 @@ static void set_timer(double seconds)
 
 double limit_clock_s(clockid_t clock)
 {
-    struct timespec time = {0};
+    struct timespec time = {};
     clock_gettime(clock, &time);
     return (double)time.tv_sec + (double)time.tv_nsec / 1e9;
 }

@@ -6,7 +6,6 @@
 #ifndef GRADING_CHECK_LIMIT_H
 #define GRADING_CHECK_LIMIT_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum {

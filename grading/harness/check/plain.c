@@ -22,18 +22,18 @@
 #include "grading/harness/check/setting.h"
 
 // Each has the type of the function that it stands for.
-__typeof__(suite_create) plain_suite_create;
-__typeof__(suite_add_tcase) plain_suite_add_tcase;
-__typeof__(tcase_create) plain_tcase_create;
-__typeof__(tcase_set_timeout) plain_tcase_set_timeout;
-__typeof__(tcase_add_checked_fixture) plain_tcase_add_checked_fixture;
-__typeof__(tcase_add_unchecked_fixture) plain_tcase_add_unchecked_fixture;
-__typeof__(_tcase_add_test) plain_tcase_add_test;
-__typeof__(srunner_create) plain_srunner_create;
-__typeof__(srunner_add_suite) plain_srunner_add_suite;
-__typeof__(srunner_run_all) plain_srunner_run_all;
-__typeof__(srunner_run) plain_srunner_run;
-__typeof__(srunner_run_tagged) plain_srunner_run_tagged;
+typeof(suite_create) plain_suite_create;
+typeof(suite_add_tcase) plain_suite_add_tcase;
+typeof(tcase_create) plain_tcase_create;
+typeof(tcase_set_timeout) plain_tcase_set_timeout;
+typeof(tcase_add_checked_fixture) plain_tcase_add_checked_fixture;
+typeof(tcase_add_unchecked_fixture) plain_tcase_add_unchecked_fixture;
+typeof(_tcase_add_test) plain_tcase_add_test;
+typeof(srunner_create) plain_srunner_create;
+typeof(srunner_add_suite) plain_srunner_add_suite;
+typeof(srunner_run_all) plain_srunner_run_all;
+typeof(srunner_run) plain_srunner_run;
+typeof(srunner_run_tagged) plain_srunner_run_tagged;
 
 enum {
     UNLIMITED_S = 24 * 3600, // stands for Check's timeout of 0
@@ -207,7 +207,7 @@ static int run_in_child(const struct plain_test *test)
     pid_t child = fork();
     ck_assert_msg(child >= 0, "cannot fork: %s", strerror(errno));
     if (child == 0) {
-        setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+        setrlimit(RLIMIT_CORE, &(struct rlimit){});
         if (test->signal != 0)
             signal(test->signal, SIG_DFL);
         run_checked(test);

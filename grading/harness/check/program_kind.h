@@ -12,8 +12,6 @@
 #ifndef GRADING_CHECK_PROGRAM_KIND_H
 #define GRADING_CHECK_PROGRAM_KIND_H
 
-#include <stdbool.h>
-
 enum program_tests {
     PROGRAM_UNIT,     // any name that does not end like those below
     PROGRAM_COMMANDS, // *program_test

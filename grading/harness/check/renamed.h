@@ -9,7 +9,6 @@
 #ifndef GRADING_CHECK_RENAMED_H
 #define GRADING_CHECK_RENAMED_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 // Returns whether `text` occurs in the test's current title, or is exactly an

@@ -20,7 +20,6 @@
 #ifndef COMMON_CHECK_ROW_H
 #define COMMON_CHECK_ROW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

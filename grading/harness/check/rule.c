@@ -13,7 +13,6 @@
 #include "grading/harness/check/rule.h"
 
 #include <glob.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -110,7 +109,7 @@ void rule_assignment_files(const char *program, bool is_open, const char *name,
 // test's part, such as " Part 3a:".
 char *rule_read(const char *program, const char *part, const char *section)
 {
-    glob_t paths = {0};
+    glob_t paths = {};
     if (section != NULL)
         rule_assignment_files(program, form_is_open(), "assignment.md", &paths);
     if (paths.gl_pathc == 0)

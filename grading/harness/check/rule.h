@@ -18,7 +18,6 @@
 #define GRADING_CHECK_RULE_H
 
 #include <glob.h>
-#include <stdbool.h>
 
 // Declares that the checks up to unit_rule_end test `sentence`, from this
 // section of the assignment. Copies both strings. Only a declared rule is cited
@@ -39,9 +38,9 @@ struct rule_text {
 // assertions of Check, it makes no system call when it passes.
 #define rule_expect(rule, holds, ...)                                          \
     ((holds) ? (void)0 : rule_fail(__FILE__, __LINE__, rule, __VA_ARGS__))
-_Noreturn void rule_fail(const char *file, int line,
-                         const struct rule_text *rule, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+[[noreturn]] void rule_fail(const char *file, int line,
+                            const struct rule_text *rule, const char *format,
+                            ...) __attribute__((format(printf, 4, 5)));
 
 // If a check between these two calls fails, the run records a *wrong answer*: a
 // client of the running service saw a result that the lab's consistency rules

@@ -20,7 +20,6 @@
 #ifndef GRADING_CHECK_SCENARIO_H
 #define GRADING_CHECK_SCENARIO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 // Has the compiler check a printf format, which is argument number `at`.

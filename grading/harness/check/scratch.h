@@ -6,8 +6,6 @@
 #ifndef COMMON_CHECK_SCRATCH_H
 #define COMMON_CHECK_SCRATCH_H
 
-#include <stdbool.h>
-
 enum {
     SCRATCH_MAX = 64, // bytes of a path, with the final NUL
 };

@@ -11,7 +11,6 @@
 #ifndef GRADING_CHECK_SCREEN_H
 #define GRADING_CHECK_SCREEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

@@ -228,7 +228,7 @@ static struct exploration *exploration_new(const struct sequence_plan *plan)
     return e;
 }
 
-static _Noreturn void fail_as_too_slow(const struct exploration *e)
+[[noreturn]] static void fail_as_too_slow(const struct exploration *e)
 {
     trial_declare(FINDING_UNFINISHED);
     trial_cause(CAUSE_OTHER);

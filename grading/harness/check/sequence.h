@@ -33,7 +33,6 @@
 #ifndef GRADING_CHECK_SEQUENCE_H
 #define GRADING_CHECK_SEQUENCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "grading/harness/check/graded.h"

@@ -194,7 +194,7 @@ void sequence_play_random(const struct sequence_plan *plan, uint64_t number,
                           struct sequence *played)
 {
     random_init(&now.random, random_mix((uint64_t)plan->step, number));
-    unsigned weights[SEQUENCE_KINDS_MAX] = {0};
+    unsigned weights[SEQUENCE_KINDS_MAX] = {};
     unsigned sum = draw_weights(plan, weights);
     begin_core(plan, NULL, played);
     for (unsigned i = 0; i < plan->long_size; i++) {

@@ -27,7 +27,7 @@ char *setting_take(const char *name)
     return taken;
 }
 
-static _Noreturn void refuse(const char *name, const char *need)
+[[noreturn]] static void refuse(const char *name, const char *need)
 {
     fprintf(stderr, "%s is \"%s\": %s is needed\n", name, setting(name), need);
     exit(2);

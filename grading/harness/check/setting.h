@@ -2,7 +2,6 @@
 #ifndef COMMON_CHECK_SETTING_H
 #define COMMON_CHECK_SETTING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 // The value of a variable, NULL if it is not set or empty. Borrows from the

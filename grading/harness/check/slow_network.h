@@ -16,12 +16,11 @@
 #ifndef GRADING_CHECK_SLOW_NETWORK_H
 #define GRADING_CHECK_SLOW_NETWORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "grading/harness/check/graded.h"
 
-#define SLOW_NETWORK_SEED UINT64_C(9000000002)
+constexpr uint64_t SLOW_NETWORK_SEED = 9000000002;
 
 // Returns whether the test's run with this seed has the slow network.
 static inline bool slow_network_applies(const struct graded_test *test,

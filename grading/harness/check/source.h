@@ -18,7 +18,6 @@
 #ifndef GRADING_CHECK_SOURCE_H
 #define GRADING_CHECK_SOURCE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "common/runtime/stack.h"

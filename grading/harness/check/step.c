@@ -58,7 +58,7 @@ static int step_in_file(FILE *file, struct step_query test)
 
 int step_of_test(struct step_query test)
 {
-    glob_t paths = {0};
+    glob_t paths = {};
     rule_assignment_files(test.program, test.is_open, "steps.txt", &paths);
     int step = 0;
     for (size_t i = 0; i < paths.gl_pathc && step == 0; i++) {

@@ -6,8 +6,6 @@
 #ifndef GRADING_CHECK_STEP_H
 #define GRADING_CHECK_STEP_H
 
-#include <stdbool.h>
-
 // A line of steps.txt that begins with this text stands for a whole part.
 #define WHOLE_PART "PART="
 

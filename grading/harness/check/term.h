@@ -8,8 +8,6 @@
 #ifndef GRADING_CHECK_TERM_H
 #define GRADING_CHECK_TERM_H
 
-#include <stdbool.h>
-
 #include "grading/harness/check/graded.h"
 
 // Returns the points that the term gives the test, which are 0 if it is

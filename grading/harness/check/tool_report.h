@@ -16,8 +16,6 @@
 #ifndef GRADING_CHECK_TOOL_REPORT_H
 #define GRADING_CHECK_TOOL_REPORT_H
 
-#include <stdbool.h>
-
 // Summarizes the first report in the nodes' logs, which are in `directory`/log,
 // or else in the file `output`, which may be NULL. The caller frees the result.
 // Returns NULL if there is no report, or if this program runs without such a

@@ -7,7 +7,6 @@
 #ifndef COMMON_CHECK_TRIAL_H
 #define COMMON_CHECK_TRIAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/hint.h"
@@ -116,7 +115,7 @@ void trial_restore_notes(struct trial_notes *notes);
 
 // In the test's process: fails with the place, cause and rule of `t`, a run
 // that the test has made itself, and with this message.
-_Noreturn void trial_fail_as(const struct trial *t, const char *message);
+[[noreturn]] void trial_fail_as(const struct trial *t, const char *message);
 
 // In the test's process: what the test asked for is not implemented. See
 // unit_unsolved in unit.h.

@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -609,7 +608,7 @@ static int write_list(const struct run *run)
         if (wanted(run, &run->tests[i]))
             listing_write(file, i, run->suite, run->program, &run->tests[i],
                           rank_of(run, &run->tests[i], CAUSE_OTHER,
-                                  (struct run_conditions){0}));
+                                  (struct run_conditions){}));
     return fclose(file) == 0 ? 0 : 1;
 }
 

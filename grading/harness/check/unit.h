@@ -95,6 +95,6 @@ void unit_step(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 // Fails the test with this text, which is owned. For functions that several
 // places of a test call: the failure names that place, a line of `file`.
-_Noreturn void unit_fail_at(const char *file, int line, char *text);
+[[noreturn]] void unit_fail_at(const char *file, int line, char *text);
 
 #endif

@@ -21,7 +21,6 @@
 #ifndef GRADING_CHECK_USAGE_H
 #define GRADING_CHECK_USAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "grading/harness/check/finding.h"

@@ -4,7 +4,6 @@
 #define CLUSTER_NO_PLACES
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/types.h>
@@ -159,14 +158,14 @@ struct failure {
     int line;
     const char *text;
 };
-_Noreturn void failure_report(struct failure f); // to Check
+[[noreturn]] void failure_report(struct failure f); // to Check
 
 // --- audit.c: what follows a failure ---
 
 // Audits the test, and ends it. Returns only if no audit is due.
 void audit_failure(struct cluster *c, struct failure first);
 // During an audit: its current stage has ended without a wrong answer.
-_Noreturn void audit_continue(struct cluster *c);
+[[noreturn]] void audit_continue(struct cluster *c);
 int64_t audit_deadline_ms(const struct cluster *c); // CLOCK_NEVER: no audit
 // Adds the first failure to the message of a wrong answer. Owned.
 char *audit_explain(const struct cluster *c, const char *wrong);
@@ -308,8 +307,8 @@ int spawn_in_gdb(const struct member *home, struct process **out);
 // Call next: ends the test program when gdb ends and the node should run.
 void watch_gdb(const struct member *home);
 void unwatch_gdb(void); // the node has ended; waits until that was noticed
-void leave_with_gdb(void) __attribute__((noreturn)); // the same, at once
-void end_gdb(const struct member *home);             // and the node
+[[noreturn]] void leave_with_gdb(void);  // the same, at once
+void end_gdb(const struct member *home); // and the node
 
 // --- network.c: links ---
 // The node has a new socket: others find it.

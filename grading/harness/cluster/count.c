@@ -68,7 +68,7 @@ static struct sums sum_up(struct cluster *c, const char *from, const char *to,
         focus_add(focus_now(), FOCUS_CALLER, slice_text(from));
     cluster_each(c, from, view, &callers);
     cluster_each(c, to, view, &servers);
-    struct sums s = {0};
+    struct sums s = {};
     for (int a = 0; a < c->count; a++)
         for (int b = 0; b < c->count; b++) {
             if (callers.pages[a] == NULL || servers.pages[b] == NULL)

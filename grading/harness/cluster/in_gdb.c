@@ -184,7 +184,7 @@ void leave_with_gdb(void)
 static void wait_for_gdb(void *unused)
 {
     (void)unused;
-    siginfo_t info = {0};
+    siginfo_t info = {};
     int err = -1;
     do
         err = waitid(P_PID, watch.gdb_pid, &info, WEXITED | WNOWAIT);

@@ -56,7 +56,7 @@ struct count_life member_life(struct cluster *c, const struct member *m)
     if (world_repeats())
         return *count_life(m->counts);
     char *path = cluster_path(c, "cnt/%s", m->name);
-    struct count_life life = {0};
+    struct count_life life = {};
     int err = count_life_view(path, &life);
     free(path);
     if (err != ERR_OK)

@@ -269,7 +269,7 @@ void sandbox_close(struct cluster *c, struct member *home, bool in_order)
 {
     if (home->keeper == NULL)
         return;
-    struct process_end end = {0};
+    struct process_end end = {};
     int64_t deadline_ms = clock_now_ms() + KEEPER_TICKS * cluster_tick_ms();
     if (in_order)
         process_terminate(home->keeper);

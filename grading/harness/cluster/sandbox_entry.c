@@ -186,7 +186,7 @@ static void drop_privileges(uid_t user)
                  setresuid(user, user, user) == 0,
              "become", "the node's user");
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
-    struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = {{0}};
+    struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = {};
     must(syscall(SYS_capset, &header, none) == 0 &&
              prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0,
          "drop", "capabilities");

@@ -8,7 +8,6 @@
 #define GRADING_CLUSTER_SANDBOX_ENTRY_H
 
 #include <signal.h>
-#include <stdbool.h>
 
 // TEST-PROGRAM --sandbox-node USER BOX NAMES FILES PROGRAM ARGUMENTS...
 //

@@ -36,7 +36,7 @@
 // A temporary mount point for the program's directory.
 #define PROGRAM_OVERLAY NEW_ROOT "/.program"
 
-_Noreturn void sandbox_fail(const char *action, const char *object)
+[[noreturn]] void sandbox_fail(const char *action, const char *object)
 {
     fprintf(stderr, "sandbox: cannot %s %s: %s\n", action, object,
             strerror(errno));

@@ -7,8 +7,6 @@
 #ifndef GRADING_CLUSTER_SANDBOX_MOUNTS_H
 #define GRADING_CLUSTER_SANDBOX_MOUNTS_H
 
-#include <stdbool.h>
-
 // The new root is mounted over /proc. That directory always exists, and nothing
 // in it has to be mounted into the sandbox.
 #define NEW_ROOT "/proc"
@@ -16,7 +14,7 @@
 enum access { READ_ONLY, WRITABLE };
 
 // Prints "sandbox: cannot ACTION OBJECT: " and the text of errno, and exits.
-_Noreturn void sandbox_fail(const char *action, const char *object);
+[[noreturn]] void sandbox_fail(const char *action, const char *object);
 
 // Checks a system call: must(chdir(path) == 0, "enter", path).
 static inline void must(bool succeeded, const char *action, const char *object)

@@ -23,7 +23,7 @@ static size_t read_notes(const struct trace_ring *ring, uint64_t from,
 {
     size_t count = 0;
     struct trace_event e;
-    struct stack_note last = {0};
+    struct stack_note last = {};
     for (uint64_t i = from; i < trace_ring_next(ring); i++) {
         if (trace_ring_get(ring, i, &e) != ERR_OK || e.head.kind != TRACE_STACK)
             continue;

@@ -216,7 +216,7 @@ void failure_report(struct failure f)
 }
 
 // Ends the test. Behind the message come the nodes' states.
-static _Noreturn void end_test(struct cluster *c, const char *message)
+[[noreturn]] static void end_test(struct cluster *c, const char *message)
 {
     if (c->audit != NULL && !trial_has_wrong_answer())
         audit_continue(c);

@@ -109,7 +109,7 @@ bool cluster_wait_is_over(const struct cluster *c, int64_t begun_ms, int ticks)
 }
 
 // A condition may read the nodes' state, or wait for clients.
-_Noreturn static void fail_late(const struct cluster_wait *w, int ticks)
+[[noreturn]] static void fail_late(const struct cluster_wait *w, int ticks)
 {
     struct cluster *c = w->cluster;
     char *polls = NULL;

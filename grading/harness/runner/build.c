@@ -36,7 +36,7 @@ enum {
 
 // Turns the forked child into the build command. process_spawn cannot be used,
 // because it would close the descriptors of make's job server.
-static _Noreturn void exec_command(const char *command, const char *reports)
+[[noreturn]] static void exec_command(const char *command, const char *reports)
 {
     // In its own process group, make does not get the terminal's Ctrl-C. It
     // gets a single signal, from build_stop, and deletes half-written files.

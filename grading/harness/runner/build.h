@@ -16,7 +16,6 @@
 #ifndef GRADING_RUNNER_BUILD_H
 #define GRADING_RUNNER_BUILD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -23,8 +23,6 @@
 #ifndef GRADING_RUNNER_CHECKS_H
 #define GRADING_RUNNER_CHECKS_H
 
-#include <stdbool.h>
-
 struct job;
 struct run;
 struct test;

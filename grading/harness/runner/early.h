@@ -12,7 +12,6 @@
 #ifndef GRADING_RUNNER_EARLY_H
 #define GRADING_RUNNER_EARLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct run;

@@ -90,7 +90,7 @@ static struct history *read_table(const char *path)
     char *line = NULL;
     size_t capacity = 0;
     while (in != NULL && getline(&line, &capacity, in) > 0) {
-        struct duration d = {0};
+        struct duration d = {};
         int title_at = 0;
         line[strcspn(line, "\n")] = '\0';
         // %n stores where the title begins, and does not count as a field.

@@ -40,8 +40,8 @@ static bool has_name(const struct test *test, const char *name)
 // repeatable.
 static struct test *find_only_test(const struct run *run, const char *name)
 {
-    struct matches real = {0};
-    struct matches simulated = {0};
+    struct matches real = {};
+    struct matches simulated = {};
     for (size_t i = 0; i < run->test_count; i++) {
         struct test *test = run->tests[i];
         if (!has_name(test, name))

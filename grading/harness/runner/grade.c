@@ -188,7 +188,7 @@ int grade_run(struct run *run)
 {
     if (run->failed > 0) // a program could not list its tests; see its message
         return 2;
-    struct probes probes = {0};
+    struct probes probes = {};
     run->probes = &probes;
     if (run->test_count > 0)
         qsort(run->tests, run->test_count, sizeof(struct test *),

@@ -7,7 +7,6 @@
 #ifndef GRADING_RUNNER_IDLE_H
 #define GRADING_RUNNER_IDLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 // The latest reading of /proc/stat, and what follows from it. Set `extra_max`,

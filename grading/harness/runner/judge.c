@@ -57,7 +57,7 @@ static bool read_counts(FILE *file, struct result *r)
 // False: there is none, or it makes no sense.
 static bool read_result(const char *path, struct result *r)
 {
-    *r = (struct result){0};
+    *r = (struct result){};
     FILE *file = fopen(path, "re");
     if (file == NULL)
         return false;

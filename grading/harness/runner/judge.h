@@ -5,8 +5,6 @@
 #ifndef GRADING_RUNNER_JUDGE_H
 #define GRADING_RUNNER_JUDGE_H
 
-#include <stdbool.h>
-
 #include "grading/harness/runner/run.h"
 
 // A program has listed its tests: they are added to run->tests. Or it has run

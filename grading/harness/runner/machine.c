@@ -10,7 +10,6 @@
 #include "grading/harness/runner/machine.h"
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/wait.h>

@@ -17,7 +17,6 @@
 #include <getopt.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -468,7 +467,7 @@ static bool parse(int argc, char **argv, struct run *run, struct request *r)
         {"help", no_argument, NULL, 'H'},
         {"version", no_argument, NULL, 'V'},
         {"h", no_argument, NULL, 'h'}, // it meant --hunt before --help existed
-        {0}};
+        {}};
     const char *letters = r->sim ? "j:n:o:k:u:" : "+aj:n:o:e:l:f:k:u:";
     int c = 0;
     bool ok = true;
@@ -586,9 +585,9 @@ static void explain_part(struct run *run)
     all.rows = NULL;
     all.built = NULL;
     all.built_count = 0;
-    all.build = (struct build){0};
-    all.early = (struct early){0};
-    all.unchecked = (struct unchecked){0};
+    all.build = (struct build){};
+    all.early = (struct early){};
+    all.unchecked = (struct unchecked){};
     test_jobs_list(&all, 1);
     run->jobs_made = all.jobs_made;
     if (all.test_count > 0 && !has_part(&all, all.test_count, part)) {
@@ -695,8 +694,8 @@ static int run_all(struct run *run, const struct request *r)
 // What makes tests fail through no fault of what they test.
 static void warn_of_system(const struct scratch *tmp)
 {
-    struct rlimit files = {0};
-    struct rlimit threads = {0};
+    struct rlimit files = {};
+    struct rlimit threads = {};
     getrlimit(RLIMIT_NOFILE, &files);
     getrlimit(RLIMIT_NPROC, &threads);
     if (!scratch_runs_programs(tmp))

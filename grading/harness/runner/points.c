@@ -236,7 +236,7 @@ static bool caps_first(const struct run *run, const struct test *test,
 
 struct points points_of_part(const struct run *run, const char *part)
 {
-    struct points points = {0};
+    struct points points = {};
     const struct test *capping = NULL;
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];

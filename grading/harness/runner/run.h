@@ -17,7 +17,6 @@
 #ifndef GRADING_RUNNER_RUN_H
 #define GRADING_RUNNER_RUN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -9,7 +9,6 @@
 #ifndef GRADING_RUNNER_SEED_JOBS_H
 #define GRADING_RUNNER_SEED_JOBS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

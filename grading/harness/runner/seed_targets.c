@@ -171,7 +171,7 @@ static bool check_stuck(const struct test *test)
 bool seed_targets_check(const struct run *run)
 {
     bool ok = true;
-    struct excused excused = {0};
+    struct excused excused = {};
     for (size_t i = 0; i < run->test_count; i++) {
         const struct test *test = run->tests[i];
         ok &= check_targets(test, &excused);

@@ -15,7 +15,6 @@
 #ifndef GRADING_RUNNER_SEED_TARGETS_H
 #define GRADING_RUNNER_SEED_TARGETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct run;

@@ -1,7 +1,6 @@
 // sum.c - few tests and fewer parts, so: what belongs together is looked for.
 #include "grading/harness/runner/show.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -149,7 +148,7 @@ bool sum_parts(FILE *out, const struct run *run, bool brief)
 {
     print_to_do_and_costs(out, run, brief);
     int parts = 0;
-    struct points all = {0};
+    struct points all = {};
     for (const char *part = next_part(run, NULL, false); part != NULL;
          part = next_part(run, part, false)) {
         struct points p = points_of_part(run, part);

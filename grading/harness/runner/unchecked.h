@@ -10,8 +10,6 @@
 #ifndef GRADING_RUNNER_UNCHECKED_H
 #define GRADING_RUNNER_UNCHECKED_H
 
-#include <stdbool.h>
-
 #include "grading/harness/check/finding.h"
 
 // Each field is an owned text of whole lines, or NULL if there is no such

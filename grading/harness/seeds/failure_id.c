@@ -44,7 +44,7 @@ void failure_id_write(FILE *out, const struct failure_id *id)
 bool failure_id_parse(const char *line, struct failure_id *id)
 {
     char finding[64];
-    *id = (struct failure_id){0};
+    *id = (struct failure_id){};
     // The third field, the rest of the line, is optional.
     if (sscanf(line, "%63s %3d %127[^\n]", finding, &id->signal, id->place) < 2)
         return false;

@@ -9,7 +9,6 @@
 #ifndef GRADING_SEEDS_FAILURE_ID_H
 #define GRADING_SEEDS_FAILURE_ID_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "grading/harness/check/trial.h"

@@ -10,8 +10,6 @@
 #ifndef GRADING_SEEDS_MARKS_H
 #define GRADING_SEEDS_MARKS_H
 
-#include <stdbool.h>
-
 #include "common/runtime/sim/record.h"
 
 enum {

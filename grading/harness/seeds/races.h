@@ -14,7 +14,6 @@
 #ifndef GRADING_SEEDS_RACES_H
 #define GRADING_SEEDS_RACES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "grading/harness/check/finding.h"

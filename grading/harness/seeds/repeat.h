@@ -17,8 +17,6 @@
 #ifndef GRADING_SEEDS_REPEAT_H
 #define GRADING_SEEDS_REPEAT_H
 
-#include <stdbool.h>
-
 // Takes the snapshot in the test's process, and calls controller(arg). Each
 // time it returns, it has restored the memory and sim_record(), which collects
 // a run's counters and events.

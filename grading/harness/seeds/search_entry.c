@@ -106,9 +106,9 @@ static enum finding finding_of(const struct search_result *result)
 
 // Fails the running test with the verdict in `text`. The report cites the
 // source line and the rule of the check that has failed in `rerun`.
-static _Noreturn void fail_test(const struct search_result *result,
-                                const struct trial *rerun,
-                                char text[SEARCH_TEXT_MAX])
+[[noreturn]] static void fail_test(const struct search_result *result,
+                                   const struct trial *rerun,
+                                   char text[SEARCH_TEXT_MAX])
 {
     trial_declare(finding_of(result));
     if (rerun->message == NULL) // there was no rerun, so the verdict is all

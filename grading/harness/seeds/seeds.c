@@ -121,7 +121,7 @@ static void seeds_release(struct seeds *s)
 char *seeds_row_begin(const struct sim_record *r)
 {
     char marks[MARKS_BYTES] = "";
-    unsigned counts[PLAN_KINDS] = {0};
+    unsigned counts[PLAN_KINDS] = {};
     marks_of_run(marks, r);
     for (size_t i = 0; i < r->event_count; i++)
         counts[r->events[i].kind]++;
@@ -295,7 +295,7 @@ static int run_seeds(struct seeds *s, const struct settings *o,
     FILE *out = open_rows(o->out);
     if (out == NULL)
         return 2;
-    struct failures failures = {0};
+    struct failures failures = {};
     uint64_t batched =
         o->twice || o->apart ? 0 : batch_run(s, first, step, seeds, out);
     for (uint64_t i = batched; i < seeds && !(o->hunt && failures.count > 0);
@@ -331,7 +331,7 @@ static int run_published(struct seeds *s, const struct settings *o,
     // Most stories have no more seeds, so the slow run costs grading little.
     if (s->test->has_slow_run && last == RULE_TWIN_SEEDS)
         last--;
-    struct failures failures = {0};
+    struct failures failures = {};
     for (uint64_t seed = 1; seed <= last && !stops_seeds(failures.last);
          seed++) {
         seed += batch_run(s, seed, 1, last - seed + 1, out); // those that pass

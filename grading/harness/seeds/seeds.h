@@ -41,7 +41,6 @@
 #ifndef GRADING_SEEDS_SEEDS_H
 #define GRADING_SEEDS_SEEDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -19,7 +19,6 @@
 #ifndef GRADING_SEEDS_TRACE_H
 #define GRADING_SEEDS_TRACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -450,8 +450,8 @@ const struct kind kind_table[] = {
                             .needs = ALLOW_PAUSE, .uses = USES_PROCESS,
                             .extra = {15, AIM_ANY, 8, 127}},
 };
-_Static_assert(sizeof kind_table / sizeof *kind_table == KINDS,
-               "each kind needs a row");
+static_assert(sizeof kind_table / sizeof *kind_table == KINDS,
+              "each kind needs a row");
 
 bool kind_hits_messages(enum fault_kind kind)
 {

@@ -43,8 +43,8 @@ enum {
 };
 
 // A storm may also have one source each for slowness, roaming and every kind.
-_Static_assert(2 + METHODS_MAX + OTHERS_MAX + KINDS <= SOURCES_MAX,
-               "a storm has room for its sources");
+static_assert(2 + METHODS_MAX + OTHERS_MAX + KINDS <= SOURCES_MAX,
+              "a storm has room for its sources");
 
 // --- Patterns --------------------------------------------------------------
 

@@ -47,7 +47,7 @@ struct window {
 // Returns the counts since the run began.
 static struct window totals(struct swarm *s)
 {
-    struct window window = {0};
+    struct window window = {};
     for (EACH_NODE(i, s->clients)) {
         window.begun[i] = s->played[i].begun;
         window.answered[i] = s->work.answered(s->work.arg, name_of(s, i));
@@ -129,8 +129,8 @@ void swarm_measure(struct swarm *s)
         s->measured_ticks = ticks;
 }
 
-_Noreturn static void fail_rate(struct swarm *s, uint64_t clients,
-                                uint64_t answers, int ticks)
+[[noreturn]] static void fail_rate(struct swarm *s, uint64_t clients,
+                                   uint64_t answers, int ticks)
 {
     answers_fail(
         s, name_of(s, set_next(clients, 0)),
@@ -142,7 +142,7 @@ _Noreturn static void fail_rate(struct swarm *s, uint64_t clients,
             SWARM_RECOVERY_PERCENT, s->healthy_names.text));
 }
 
-_Noreturn static void fail_starved(struct swarm *s, int client, int ticks)
+[[noreturn]] static void fail_starved(struct swarm *s, int client, int ticks)
 {
     answers_fail(s, name_of(s, client),
                  xasprintf("%s starves: it got no answer for %d ticks, while "

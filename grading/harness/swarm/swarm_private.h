@@ -425,8 +425,8 @@ int phase_ticks(const struct swarm *s, const char *phase, int least, int most);
 // --- answers.c: checks that clients are answered ---
 
 uint64_t swarm_answered(const struct swarm *s);
-_Noreturn void answers_fail(struct swarm *s, const char *client,
-                            const char *text);
+[[noreturn]] void answers_fail(struct swarm *s, const char *client,
+                               const char *text);
 
 // --- bounds.c: checks the limits on traffic, memory and disks ---
 

@@ -16,7 +16,6 @@
 #ifndef GRADING_TRACE_CALLS_H
 #define GRADING_TRACE_CALLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

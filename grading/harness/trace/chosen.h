@@ -16,7 +16,6 @@
 #ifndef GRADING_TRACE_CHOSEN_H
 #define GRADING_TRACE_CHOSEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

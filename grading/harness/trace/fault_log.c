@@ -15,7 +15,6 @@
 #include "grading/harness/trace/fault_log.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 #define GRADING_TRACE_MEND_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 
 #include "common/runtime/buf.h"
 

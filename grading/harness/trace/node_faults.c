@@ -52,7 +52,7 @@ static void mark_cut_off(struct finder *f, size_t item)
     int count = (int)f->run->story->node_count;
     // Bit b of ends[a] is set if the link between a and b is cut in either
     // direction, so the number of set bits is the number of a's cut links.
-    uint64_t ends[FAULT_NODES_MAX] = {0};
+    uint64_t ends[FAULT_NODES_MAX] = {};
     for (int a = 0; a < count; a++)
         for (int b = 0; b < count; b++)
             ends[a] |= ((f->cut[a] >> b | f->cut[b] >> a) & 1) << b;

@@ -46,20 +46,18 @@ static const struct {
     [VIEW_ALL] = {"all events", 2000},
 };
 
-// The linker embeds the style sheet and the scripts (grading/make/rules.mk).
-// LINKED declares the two symbols that enclose a file's bytes, and TEXT_OF
-// returns these bytes.
-#define LINKED(name)                                                           \
-    extern const char name##_start[] __asm__(                                  \
-        "_binary_grading_harness_trace_" #name "_start");                      \
-    extern const char name##_end[] __asm__(                                    \
-        "_binary_grading_harness_trace_" #name "_end")
-#define TEXT_OF(name)                                                          \
-    slice_of(name##_start, (size_t)(name##_end - name##_start))
-LINKED(page_css);
-LINKED(page_js);
-LINKED(states_js);
-LINKED(steer_js);
+static const unsigned char page_css[] = {
+#embed "page.css"
+};
+static const unsigned char page_js[] = {
+#embed "page.js"
+};
+static const unsigned char states_js[] = {
+#embed "states.js"
+};
+static const unsigned char steer_js[] = {
+#embed "steer.js"
+};
 
 static void put_view(const struct page *page, int number)
 {
@@ -102,7 +100,7 @@ static void put_states(const struct page *page, const char *dir)
     if (log == NULL)
         return;
     fclose(log);
-    put_script(page, TEXT_OF(states_js));
+    put_script(page, slice_of(states_js, sizeof states_js));
 }
 
 // Writes a JSON object that maps each kind of fault to the text that offers it
@@ -137,7 +135,7 @@ static void put_offers(const struct page *page, const char *dir)
         fputc(',', page->out);
         put_offer_texts(page->out);
         fputs("]</script>\n", page->out);
-        put_script(page, TEXT_OF(steer_js));
+        put_script(page, slice_of(steer_js, sizeof steer_js));
     }
     free(trace);
     free(offers);
@@ -193,7 +191,7 @@ static void put_layout(const struct page *page)
 static void put_page(const struct page *page, const struct page *beside,
                      const char *dir)
 {
-    page_put_header(page, dir, TEXT_OF(page_css));
+    page_put_header(page, dir, slice_of(page_css, sizeof page_css));
     put_layout(page);
     put_bar(page, beside);
     fputs("<main><aside tabindex=0 aria-label=details>", page->out);
@@ -205,7 +203,7 @@ static void put_page(const struct page *page, const struct page *beside,
           page->out);
     put_view(page, 0);
     page_put_data(page);
-    put_script(page, TEXT_OF(page_js));
+    put_script(page, slice_of(page_js, sizeof page_js));
     for (int i = 1; i < VIEWS; i++)
         put_view(page, i);
     if (beside != NULL)

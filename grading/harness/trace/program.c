@@ -1,7 +1,6 @@
 #include "grading/harness/trace/program.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

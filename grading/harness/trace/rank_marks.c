@@ -77,8 +77,8 @@ static void mark_series(struct timeline *run, const struct series *series,
 // Items after `end_ns` have no part in the failure.
 static void mark_actions_and_logs(struct timeline *run)
 {
-    int later_logs[FAULT_NODES_MAX] = {0};
-    int later_prints[FAULT_NODES_MAX] = {0};
+    int later_logs[FAULT_NODES_MAX] = {};
+    int later_prints[FAULT_NODES_MAX] = {};
     for (size_t i = run->item_count; i-- > 0;) {
         struct item *item = &run->items[i];
         if (item->time_ns > run->end_ns || timeline_is_call(item))
@@ -96,7 +96,7 @@ static void mark_actions_and_logs(struct timeline *run)
 static void mark_prints_after_calls(struct timeline *run)
 {
     // This says how many more of each node's prints may be marked.
-    int room[FAULT_NODES_MAX] = {0};
+    int room[FAULT_NODES_MAX] = {};
     for (struct item *item = run->items; item < run->items + run->item_count;
          item++)
         if (timeline_is_call(item))

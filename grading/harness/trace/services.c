@@ -1,6 +1,5 @@
 #include "grading/harness/trace/services.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,6 @@
 #define GRADING_TRACE_SERVICES_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 
 // Both end with NULL. Written at build time by list-services, into
 // build/gen/services.c.

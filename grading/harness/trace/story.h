@@ -8,7 +8,6 @@
 #ifndef GRADING_TRACE_STORY_H
 #define GRADING_TRACE_STORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -24,9 +24,9 @@
 #include "grading/harness/trace/story.h"
 
 // This index stands for an item that does not exist.
-#define NO_ITEM SIZE_MAX
+constexpr size_t NO_ITEM = SIZE_MAX;
 // This index is after all items.
-#define RUN_END (NO_ITEM - 1)
+constexpr size_t RUN_END = NO_ITEM - 1;
 
 // An item is either a node's event or a test action.
 struct item {

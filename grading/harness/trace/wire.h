@@ -7,7 +7,6 @@
 #define GRADING_TRACE_WIRE_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/runtime/buf.h"

@@ -239,7 +239,7 @@ static void lose_fast(struct cluster *c)
 static unsigned spoil(struct nemesis *n)
 {
     struct random dice = dice_of(n->c, "spoil", 0);
-    struct cluster_rule rule = {0};
+    struct cluster_rule rule = {};
     if (n->profile->loses) {
         rule.lose_request_percent = (double)random_below(&dice, 12);
         rule.lose_reply_percent = (double)random_below(&dice, 16);

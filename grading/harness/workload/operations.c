@@ -143,7 +143,7 @@ const Kv__Answer *kv_end(struct cluster *c, const char *client)
     return answer_of(c, client);
 }
 
-_Noreturn static void fail_ended(struct cluster *c, const char *client)
+[[noreturn]] static void fail_ended(struct cluster *c, const char *client)
 {
     const Kv__Answer *answer = answer_of(c, client);
     if (answer == NULL)

@@ -8,7 +8,6 @@
 #ifndef GRADING_WORKLOAD_RERUNS_H
 #define GRADING_WORKLOAD_RERUNS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "common/kv/api.pb-c.h"

@@ -14,9 +14,9 @@ struct cluster;
 // Fails the test with an explanation of `report`, a result of linear_check that
 // is not LINEAR_YES. The message begins with `headline`, or with a default if
 // that is NULL. Also draws the violation in log/history.html.
-_Noreturn void violation_fail(struct cluster *c, const char *headline,
-                              struct linear_history *h,
-                              const struct linear_report *report);
+[[noreturn]] void violation_fail(struct cluster *c, const char *headline,
+                                 struct linear_history *h,
+                                 const struct linear_report *report);
 
 // Checks `h` with a short time limit. If it is not linearizable, writes it to
 // log/history and fails the test. Otherwise returns true, or false if the time

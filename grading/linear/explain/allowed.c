@@ -16,7 +16,7 @@ static struct slice value_after(struct linear_history *h,
 {
     if (op->kind != LINEAR_APPEND || op->seen == LINEAR_SAW_ABSENT)
         return op->argument;
-    struct slice before = {0};
+    struct slice before = {};
     if (op->seen == LINEAR_SAW_VALUE)
         before = op->result;
     return linear_history_join(h, before, op->argument);
@@ -92,7 +92,7 @@ void find_allowed(const struct linear_history *h,
     e->allowed = xcalloc(ALLOWED_MAX, sizeof e->allowed[0]);
     e->allowed_op = reader;
     e->allowed_absent =
-        would_pass(&prefix, op, o, LINEAR_SAW_ABSENT, (struct slice){0});
+        would_pass(&prefix, op, o, LINEAR_SAW_ABSENT, (struct slice){});
     for (size_t i = 0; i < count && e->allowed_count < ALLOWED_MAX &&
                        clock_now_ms() < deadline_ms;
          i++)

@@ -264,7 +264,7 @@ static void find_argument(const struct linear_history *h,
 
 static struct linear_options quick_options(const struct linear_options *options)
 {
-    struct linear_options o = {0};
+    struct linear_options o = {};
     if (options != NULL)
         o = *options;
     o.engine = o.engine == LINEAR_BLOCKS ? LINEAR_AUTO : o.engine;

@@ -100,7 +100,7 @@ static bool try(struct shrinking *s, struct slice tag,
 
 static bool try_gone(struct shrinking *s)
 {
-    return try(s, (struct slice){0}, NULL);
+    return try(s, (struct slice){}, NULL);
 }
 
 // --- Reads, and values that are not read -----------------------------------
@@ -368,7 +368,7 @@ static bool take_cas(struct shrinking *s)
                 j == i || (is_read(other) && (s->gone[j] || !refused)) ||
                 (!is_read(other) && !slice_equal(other->argument, op.argument));
         }
-        if (fits && try(s, (struct slice){0}, &op))
+        if (fits && try(s, (struct slice){}, &op))
             any = true;
         else
             i++;

@@ -104,7 +104,7 @@ static struct box find_room(const struct drawing *d, const struct curve *c,
                             double width)
 {
     static const double places[TRIES] = {.5, .42, .58, .33, .67, .25, .75};
-    struct box best = {0};
+    struct box best = {};
     double least = 1e9;
     for (int i = 0; i < TRIES; i++) {
         double x = on_curve(c->x, places[i]);

@@ -180,7 +180,7 @@ static void draw_row(struct drawing *d, size_t row)
 {
     struct layout *l = &d->layout;
     struct label *labels = xcalloc(l->bar_count + 1, sizeof labels[0]);
-    double ends[LINES] = {0};
+    double ends[LINES] = {};
     size_t lines = 0;
     bool letters = false;
     for (size_t i = 0; i < l->bar_count; i++) {

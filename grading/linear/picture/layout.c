@@ -205,7 +205,7 @@ void layout_release(struct layout *l)
     free(l->bars);
     free(l->rows);
     free(l->events);
-    *l = (struct layout){0};
+    *l = (struct layout){};
 }
 
 // How many events lie at or before the position.

@@ -64,7 +64,7 @@ static void draw_label(struct drawing *d, const struct linear_note *note,
 
 void draw_notes(struct drawing *d)
 {
-    double ends[LINES] = {0};
+    double ends[LINES] = {};
     size_t left_out = 0;
     for (size_t i = 0; i < d->h->note_count; i++) {
         const struct linear_note *note = &d->h->notes[i];

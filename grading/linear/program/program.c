@@ -133,7 +133,7 @@ static int flushed(int status)
 
 static int tell_json(const char *path, struct judged *j)
 {
-    struct linear_explanation e = {0};
+    struct linear_explanation e = {};
     bool wrong = j->report.verdict != LINEAR_YES;
     if (wrong)
         judged_explain(j, &e);

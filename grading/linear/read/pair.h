@@ -6,7 +6,7 @@
 
 #include "grading/linear/history.h"
 
-#define PAIR_NONE SIZE_MAX // no operation
+constexpr size_t PAIR_NONE = SIZE_MAX; // no operation
 
 struct pairing {
     struct linear_history *h;

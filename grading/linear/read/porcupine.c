@@ -209,7 +209,7 @@ static bool read_line(void *reader, struct slice line)
 static void init(void *reader, struct input *in, size_t before)
 {
     struct log *log = reader;
-    *log = (struct log){0};
+    *log = (struct log){};
     registers_init(&log->registers, in,
                    (struct register_style){.nil_absent = true});
     log->registers.pairing.position = (int64_t)before;

@@ -258,7 +258,7 @@ static bool has_argument(uint8_t kind)
 
 static bool take_call(struct registers *r, const struct event *e)
 {
-    struct linear_op op = {0};
+    struct linear_op op = {};
     struct slice key;
     struct value value;
     char shown[INPUT_SHOWN_MAX];

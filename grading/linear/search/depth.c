@@ -210,7 +210,7 @@ enum decision engine_depth(const struct key_ops *k,
                            struct linear_report *r, uint32_t **witness,
                            size_t *witness_count)
 {
-    struct depth d = {0};
+    struct depth d = {};
     search_init(&d.s, k, o);
     records_init(&d.visited, 1 + d.s.words);
     d.config = xcalloc(1 + d.s.words, sizeof d.config[0]);
@@ -218,7 +218,7 @@ enum decision engine_depth(const struct key_ops *k,
     bool searched = decision == UNDECIDED;
     if (searched)
         decision = run(&d);
-    struct path p = {0};
+    struct path p = {};
     if (decision == DECIDED_YES && witness != NULL) {
         trace(&d, &p);
         *witness = p.at;

@@ -231,7 +231,7 @@ enum decision engine_frontier(const struct key_ops *k,
                               const struct linear_options *o,
                               struct linear_report *r)
 {
-    struct frontier f = {0};
+    struct frontier f = {};
     search_init(&f.s, k, o);
     records_init(&f.now, f.s.words);
     records_init(&f.next, f.s.words);

@@ -11,7 +11,7 @@ static char *text_of(struct slice s)
 struct linear_call models_call(const struct linear_history *h,
                                const struct linear_op *op)
 {
-    struct slice client = {0};
+    struct slice client = {};
     if (h->model->by_client)
         client = h->clients.at[op->client];
     return (struct linear_call){

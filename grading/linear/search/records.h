@@ -3,7 +3,6 @@
 #ifndef GRADING_LINEAR_SEARCH_RECORDS_H
 #define GRADING_LINEAR_SEARCH_RECORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -100,7 +100,7 @@ struct search {
 };
 
 // Word 0 of a configuration: the state; this bit: R4 wants its value spoken of.
-#define CONFIG_OWES (UINT64_C(1) << 63)
+constexpr uint64_t CONFIG_OWES = UINT64_C(1) << 63;
 
 void search_init(struct search *s, const struct key_ops *k,
                  const struct linear_options *o);

@@ -91,7 +91,7 @@ static uint32_t add_node(struct states *s, uint32_t text, size_t size)
 
 void states_init(struct states *s, const struct key_ops *k)
 {
-    *s = (struct states){0};
+    *s = (struct states){};
     collect_texts(s, k);
     records_init(&s->keys, 2);
     records_init(&s->memo, 2);
@@ -146,7 +146,7 @@ static uint32_t find(struct states *s, struct slice head, struct slice tail)
 
 uint32_t states_set(struct states *s, struct slice value)
 {
-    return find(s, (struct slice){0}, value);
+    return find(s, (struct slice){}, value);
 }
 
 uint32_t states_append(struct states *s, uint32_t node, struct slice tail,
@@ -164,7 +164,7 @@ uint32_t states_append(struct states *s, uint32_t node, struct slice tail,
         s->appended =
             xrealloc(s->appended, s->appended_room * sizeof s->appended[0]);
     }
-    struct slice head = {0};
+    struct slice head = {};
     if (node != NODE_ABSENT)
         head =
             slice_of(s->texts[s->nodes[node].text].data, s->nodes[node].size);

@@ -151,7 +151,7 @@ static void expect_allowed(const struct claims *c)
         struct linear_op *op = &h.ops[c->e->allowed_op];
         bool absent = i == c->e->allowed_count;
         op->seen = absent ? LINEAR_SAW_ABSENT : LINEAR_SAW_VALUE;
-        op->result = absent ? (struct slice){0} : c->e->allowed[i];
+        op->result = absent ? (struct slice){} : c->e->allowed[i];
         if (!oracle(&h))
             refute(c, "that would have been right");
         linear_history_release(&h);

@@ -92,7 +92,7 @@ static void see(struct walk *w, size_t i)
         fill_seen(w, i + 1);
     }
     op->seen = LINEAR_SAW_UNKNOWN;
-    op->result = (struct slice){0};
+    op->result = (struct slice){};
 }
 
 // What a Get of a key with versions may see: any version, and its value or
@@ -111,7 +111,7 @@ static void see_version(struct walk *w, size_t i)
         }
     op->seen = LINEAR_SAW_UNKNOWN;
     op->version = LINEAR_NO_VERSION;
-    op->result = (struct slice){0};
+    op->result = (struct slice){};
 }
 
 static void expect(struct walk *w, size_t i, bool tells)
@@ -128,7 +128,7 @@ static void expect(struct walk *w, size_t i, bool tells)
             fill_seen(w, i + 1);
     }
     op->expects_absent = false;
-    op->expected = (struct slice){0};
+    op->expected = (struct slice){};
 }
 
 static void fill_seen(struct walk *w, size_t i)
@@ -194,7 +194,7 @@ static void fill_kinds(struct walk *w, size_t i, const bool *is_open)
             continue;
         set_kind(op, *k);
         w->blind[i] = strchr("bn", *k) != NULL;
-        op->argument = *k == 'g' ? (struct slice){0} : token(w, i);
+        op->argument = *k == 'g' ? (struct slice){} : token(w, i);
         if (is_open[i])
             op->outcome = LINEAR_MAYBE;
         fill_kinds(w, i + 1, is_open);
@@ -273,7 +273,7 @@ static void go_through(const struct domain *d)
         for (size_t i = 0; i < w.ops; i++)
             linear_history_add(&w.h);
         w.seen_count = 1;
-        add_values(&w, (struct slice){0}, 0);
+        add_values(&w, (struct slice){}, 0);
         shape(&w, 0, 1, 0, 0);
         linear_history_release(&w.h);
     }

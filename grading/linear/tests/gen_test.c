@@ -50,14 +50,14 @@ START_TEST(verdicts_survive_conversion)
         ck_assert_msg(bad == NULL, "%s", bad);
         struct linear_history h;
         struct linear_history back;
-        struct linear_reading how = {0};
+        struct linear_reading how = {};
         struct linear_report r;
         linear_history_init(&h);
         linear_history_init(&back);
         ck_assert_ptr_null(
             linear_read_bytes("f", slice_of(made, size), &how, &h));
         char *text = text_of(&h, cases[i].to);
-        how = (struct linear_reading){0};
+        how = (struct linear_reading){};
         ck_assert_ptr_null(
             linear_read_bytes("f", slice_text(text), &how, &back));
         ck_assert_int_eq(how.is, cases[i].to);
@@ -113,7 +113,7 @@ START_TEST(planted_violations_have_their_names)
             fclose(out);
             ck_assert_msg(bad == NULL, "%s", bad);
             struct linear_history h;
-            struct linear_reading how = {0};
+            struct linear_reading how = {};
             struct linear_report r;
             linear_history_init(&h);
             ck_assert_ptr_null(

@@ -95,7 +95,7 @@ static void draw(struct random *r, const struct example *e,
                  const struct linear_model *model, struct linear_history *h)
 {
     static const char *const clients[] = {"a", "b", "c"};
-    uint64_t state[STATE_MAX / 8] = {0};
+    uint64_t state[STATE_MAX / 8] = {};
     int64_t time = 0;
     linear_history_init(h);
     h->model = model;
@@ -164,7 +164,7 @@ START_TEST(an_unknown_name_is_no_violation)
     for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
         const struct linear_model *model = load(examples[i].name);
         struct linear_call call = {"pop", "", "1", .result = NULL};
-        uint64_t state[STATE_MAX / 8] = {0};
+        uint64_t state[STATE_MAX / 8] = {};
         int status;
         pid_t child = fork();
         if (child == 0)

@@ -204,7 +204,7 @@ static void draw_object(struct random *r, unsigned with, size_t i,
     }
     if ((with & WITH_QUEUE) != 0) {
         op->kind = add ? LINEAR_ENQUEUE : LINEAR_DEQUEUE;
-        op->argument = add ? draw_token(r, with, i) : (struct slice){0};
+        op->argument = add ? draw_token(r, with, i) : (struct slice){};
     }
 }
 
@@ -383,7 +383,7 @@ static void change_seen(struct random *r, struct linear_history *h,
         break;
     default:
         op->seen = LINEAR_SAW_ABSENT;
-        op->result = (struct slice){0};
+        op->result = (struct slice){};
     }
 }
 

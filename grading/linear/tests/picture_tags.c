@@ -2,7 +2,6 @@
 #include "grading/linear/tests/picture_tags.h"
 
 #include <check.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

@@ -49,7 +49,7 @@ static size_t add(struct linear_history *h, const char *client,
 
 static void init(struct example *x)
 {
-    *x = (struct example){0};
+    *x = (struct example){};
     linear_history_init(&x->h);
     linear_history_init(&x->e.minimal);
     x->e.report.verdict = LINEAR_NO_ORDER;

@@ -1,6 +1,5 @@
 // The program as it is called: what it ends with, what it says, and what it
 // leaves alone.
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -85,7 +85,7 @@ static char *written_out(const char *history)
 static void expect(const char *history, size_t size, const char *wrong)
 {
     char *text = written_out(history);
-    struct linear_reading how = {0};
+    struct linear_reading how = {};
     struct linear_history h;
     char found[16] = "";
     linear_history_init(&h);

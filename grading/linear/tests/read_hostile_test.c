@@ -125,7 +125,7 @@ START_TEST(a_line_may_be_long)
     memcpy(text + head + LINE_SIZE, behind, strlen(behind));
     struct linear_history h;
     linear_history_init(&h);
-    struct linear_reading how = {0};
+    struct linear_reading how = {};
     ck_assert_ptr_null(linear_read_bytes("f", slice_of(text, size), &how, &h));
     ck_assert_uint_eq(h.ops[0].argument.size, LINE_SIZE);
     ck_assert_ptr_eq(h.ops[0].argument.data, text + head);
@@ -144,7 +144,7 @@ START_TEST(numbers_may_be_large)
                   "{\"e\":\"call\",\"id\":2147483648,\"c\":2147483648,"
                   "\"op\":\"get\",\"k\":\"k\"}\n"
                   "{\"e\":\"ret\",\"id\":9007199254740992,\"r\":\"ok\"}\n",
-                  (struct linear_reading){0}, &h);
+                  (struct linear_reading){}, &h);
     ck_assert_ptr_null(error);
     char *dump = read_dump(&h);
     ck_assert_str_eq(dump, "4294967296 get k [1,3] ok saw nothing\n"
@@ -185,7 +185,7 @@ static void expect_file(const char *path, const char *expected)
 {
     struct linear_history h;
     linear_history_init(&h);
-    struct linear_reading how = {0};
+    struct linear_reading how = {};
     char *error = linear_read_file(path, &how, &h);
     char *dump = read_dump(&h);
     ck_assert_str_eq(error != NULL ? error : dump, expected);

@@ -37,48 +37,48 @@ static void expect(const struct good *rows, size_t count)
 static const struct good interval_rows[] = {
     {C1 "\"put\",\"k\":\"k\",\"v\":\"a\"," OK "}\n",
      "c1 put k 'a' [1,2] ok",
-     {0},
+     {},
      LINEAR_LINES},
     {" { \"v\" : \"a\" , \"k\":\"k\",\"op\":\"put\",\"c\":7," OK " } \r\n\n",
      "7 put k 'a' [1,2] ok",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"get\",\"k\":\"\"," OK "}",
      "c1 get  [1,2] ok saw nothing",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"get\",\"k\":\"k\"," OK ",\"v\":null}",
      "c1 get k [1,2] ok saw nothing",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"get\",\"k\":\"k\"," OK ",\"v\":\"\",\"ver\":2147483646}",
      "c1 get k [1,2] ok saw '' ver 2147483646",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"get\",\"k\":\"k\",\"t0\":\"9223372036854775807\",\"t1\":null,"
         "\"r\":\"maybe\",\"v\":\"x\"}",
      "c1 get k [9223372036854775807,-] maybe",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"append\",\"k\":\"k\",\"v\":\"a\"," OK ",\"old\":null,\"node\":1}",
      "c1 append k 'a' [1,2] ok",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"appendret\",\"k\":\"k\",\"v\":\"a\"," OK ",\"old\":\"b\"}",
      "c1 append k 'a' [1,2] ok saw 'b'",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"appendret\",\"k\":\"k\",\"v\":\"a\"," OK "}",
      "c1 append k 'a' [1,2] ok saw nothing",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"appendnew\",\"k\":\"k\",\"v\":\"a\"," OK ",\"new\":\"ba\"}",
      "c1 append k 'a' [1,2] ok saw 'b'",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"appendnew\",\"k\":\"k\",\"v\":\"a\"," OK ",\"new\":\"a\"}",
      "c1 append k 'a' [1,2] ok saw nothing",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"appendnew\",\"k\":\"k\",\"v\":\"a\"," OK ",\"new\":\"a\"}",
      "init ''\nc1 append k 'a' [1,2] ok saw ''",
@@ -86,37 +86,37 @@ static const struct good interval_rows[] = {
      LINEAR_LINES},
     {C1 CAS "\"a\":null,\"r\":\"ok\"}",
      "c1 cas k nothing->'y' [1,2] ok",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 CAS "\"a\":\"x\",\"r\":\"no\"}",
      "c1 cas k 'x'->'y' [1,2] no",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 CAS "\"a\":\"x\",\"r\":\"no\",\"v\":null}",
      "c1 cas k 'x'->'y' [1,2] no saw nothing",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 CAS "\"ab\":\"AQI=\",\"r\":\"no\",\"vb\":\"Ig==\"}",
      "c1 cas k '<01><02>'->'y' [1,2] no saw '<22>'",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 CAS "\"a\":\"x\",\"r\":\"fail\"}",
      "c1 cas k 'x'->'y' [1,2] failed",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"vput\",\"k\":\"k\",\"v\":\"a\",\"ver\":3,\"sawver\":4,"
         "\"t0\":5,\"t1\":5,\"r\":\"no\"}",
      "c1 vput k 'a' if 3 [5,5] no ver 4",
-     {0},
+     {},
      LINEAR_LINES},
     {C1 "\"put\",\"k\":\"k\",\"v\":\"\\u00e9\\ud83d\\ude00\\n\\/\"," OK "}",
      "c1 put k '\u00e9\U0001f600<0a>/' [1,2] ok",
-     {0},
+     {},
      LINEAR_LINES},
     {"{\"e\":\"head\",\"format\":\"lin1\",\"init\":\"x\",\"tok\":\"\"}\n"
      "{\"e\":\"note\",\"t\":7,\"who\":\"n1\",\"text\":\"dead\"}\n",
      "init 'x'\nnote 7 n1: dead",
-     {0},
+     {},
      LINEAR_LINES},
     {"{\"e\":\"head\",\"format\":\"lin1\",\"init\":\"x\"}",
      "",
@@ -126,12 +126,12 @@ static const struct good interval_rows[] = {
      "init '5'",
      {.init = "5"},
      LINEAR_LINES},
-    {"", "", {0}, LINEAR_LINES},
-    {" \n\n", "", {0}, LINEAR_LINES},
+    {"", "", {}, LINEAR_LINES},
+    {" \n\n", "", {}, LINEAR_LINES},
     {C1 "\"get\",\"k\":\"k\"," OK
         ",\"v\":null,\"z\":[{\"a\":[-1.5e+3,true]},{}]}",
      "c1 get k [1,2] ok saw nothing",
-     {0},
+     {},
      LINEAR_LINES},
 };
 
@@ -149,7 +149,7 @@ START_TEST(events)
         {CALL "\"put\",\"v\":\"a\",\"id\":1}\n{\"e\":\"ret\",\"id\":\"1\","
               "\"r\":\"ok\"}\n" CALL "\"get\",\"id\":2}\n",
          "c1 put k 'a' [1,2] ok\nc1 get k [3,-] maybe",
-         {0},
+         {},
          LINEAR_LINES},
         {"{\"e\":\"note\",\"t\":99,\"who\":\"n\",\"text\":\"before\"}\n" CALL
          "\"get\",\"id\":2,\"t\":10}\n"
@@ -157,24 +157,24 @@ START_TEST(events)
          "{\"e\":\"ret\",\"id\":2,\"r\":\"ok\",\"ver\":0,\"t\":20}",
          "c1 get k [1,2] ok saw nothing ver 0 at 10,20\nnote 0 n: before\n"
          "note 1 n: behind",
-         {0},
+         {},
          LINEAR_LINES},
         {CALL "\"appendnew\",\"v\":\"a\",\"id\":1}\n"
               "{\"e\":\"ret\",\"id\":1,\"r\":\"ok\",\"v\":\"ba\"}\n",
          "c1 append k 'a' [1,2] ok saw 'b'",
-         {0},
+         {},
          LINEAR_LINES},
         {CALL "\"vput\",\"v\":\"a\",\"ver\":1,\"id\":1}\n"
               "{\"e\":\"ret\",\"id\":1,\"r\":\"no\",\"ver\":2}\n",
          "c1 vput k 'a' if 1 [1,2] no ver 2",
-         {0},
+         {},
          LINEAR_LINES},
         {CALL "\"put\",\"v\":\"a\",\"id\":1}\n"
               "{\"e\":\"ret\",\"id\":1,\"r\":\"maybe\"}\n" CALL
               "\"put\",\"v\":\"b\",\"id\":2}\n"
               "{\"e\":\"ret\",\"id\":2,\"r\":\"fail\"}\n",
          "c1 put k 'a' [1,-] maybe\nc1 put k 'b' [3,4] failed",
-         {0},
+         {},
          LINEAR_LINES},
         // The logs of two clients, one behind the other.
         {CALL
@@ -185,7 +185,7 @@ START_TEST(events)
          "\"t\":20}\n{\"e\":\"ret\",\"id\":2,\"r\":\"ok\",\"t\":30}\n",
          "c1 put k 'a' [1,3] ok at 10,30\nc2 get k [2,4] ok saw nothing at "
          "20,30\nnote 2 n: x",
-         {0},
+         {},
          LINEAR_LINES},
     };
     expect(rows, sizeof rows / sizeof rows[0]);
@@ -203,7 +203,7 @@ START_TEST(porcupine)
          "{:process 1, :type :invoke, :f :append, :key \"2\", :value \"z\"}",
          "init ''\n0 put 1 'x\\y' [1,4] ok\n1 get 1 [2,3] ok saw ''\n"
          "0 get 1 [5,-] maybe\n1 append 2 'z' [6,-] maybe",
-         {0},
+         {},
          LINEAR_PORCUPINE},
         {"", "init ''", {.format = LINEAR_PORCUPINE}, LINEAR_PORCUPINE},
         {"what\n",
@@ -225,12 +225,12 @@ START_TEST(jepsen)
               ":nemesis\t:info\t:start\tnil\n",
          "0 get  [1,3] ok saw nothing\n1 cas  '1'->'4' [2,4] no\n"
          "note 4 nemesis: start",
-         {0},
+         {},
          LINEAR_JEPSEN},
         {INFO "0 :invoke :write 3\n" INFO "0 :info :write :timed-out\n" INFO
               "1 :invoke :read nil\n" INFO "1 :fail :read :timed-out\n",
          "0 put  '3' [1,-] maybe\n1 get  [3,4] failed",
-         {0},
+         {},
          LINEAR_JEPSEN},
         {INFO "0 :invoke :read nil\n" INFO "0 :ok :read nil",
          "0 get  [1,2] ok",
@@ -238,7 +238,7 @@ START_TEST(jepsen)
          LINEAR_JEPSEN},
         {INFO "0 :invoke :cas [1 2]\r\n" INFO "0 :ok :cas [1 2]",
          "0 cas  '1'->'2' [1,2] ok",
-         {0},
+         {},
          LINEAR_JEPSEN},
     };
     expect(rows, sizeof rows / sizeof rows[0]);
@@ -253,15 +253,15 @@ START_TEST(edn)
          "#_{:x \\} [1]} #jepsen.history.Op{:process 0, :type :ok, :f :write,"
          ":value 3N, :index 12}]",
          "0 put  '3' [1,2] ok at 5,-1\nnote 1 nemesis: start {:a #{b}}",
-         {0},
+         {},
          LINEAR_EDN},
         {"[0 :invoke :cas [nil \"a\\n\\u0041\"]][0 :fail :cas [nil 1]]",
          "0 cas  nothing->'a<0a>A' [1,2] failed",
-         {0},
+         {},
          LINEAR_EDN},
         {"([0 :invoke :r nil][0 :ok :read nil][1 :invoke :read][1 :ok :r 1.5])",
          "0 get  [1,2] ok\n1 get  [3,4] ok saw '1.5'",
-         {0},
+         {},
          LINEAR_EDN},
         {"[0 :invoke :r nil][0 :ok :read nil]",
          "0 get  [1,2] ok saw nothing",
@@ -276,15 +276,15 @@ START_TEST(edn)
          LINEAR_EDN},
         {"{:process 0 :type :invoke :f :append :key k :value :kw}",
          "0 append k ':kw' [1,-] maybe",
-         {0},
+         {},
          LINEAR_EDN},
         {"[0 :invoke :write 1][0 :info :write 1][0 :invoke :write 2]"
          "[1 :info :crash]",
          "0 put  '1' [1,-] maybe\n0 put  '2' [3,-] maybe\nnote 3 1: crash",
-         {0},
+         {},
          LINEAR_EDN},
-        {"[]", "", {0}, LINEAR_EDN},
-        {"#_ #_ a b () ; end", "", {0}, LINEAR_EDN},
+        {"[]", "", {}, LINEAR_EDN},
+        {"#_ #_ a b () ; end", "", {}, LINEAR_EDN},
     };
     expect(rows, sizeof rows / sizeof rows[0]);
 }
@@ -299,13 +299,13 @@ START_TEST(edn_of_locks_and_names)
          "{:process 1 :type :invoke :f :read :index nil :r ##Inf :value nil}"
          "{:process 1 :type :ok :f :read :index nil :value ##Inf}",
          "0 get  [1,-] maybe\n1 get  [3,4] ok saw '##Inf'",
-         {0},
+         {},
          LINEAR_EDN},
         {"[0 :invoke :acquire nil][1 :invoke :acquire nil][0 :ok :acquire 7]"
          "[1 :fail :acquire nil][0 :invoke :release][0 :info :release nil]",
          "0 acquire  '0' [1,3] ok\n1 acquire  '1' [2,4] failed\n"
          "0 release  '0' [5,-] maybe",
-         {0},
+         {},
          LINEAR_EDN},
         {"[0 :invoke :acquire [k nil]][0 :ok :acquire [k nil]]",
          "init ''\n0 acquire k '' [1,2] ok",
@@ -321,14 +321,14 @@ START_TEST(edn_of_locks_and_names)
          "[0 :ok :dequeue 1][0 :invoke :dequeue nil][0 :ok :dequeue nil]",
          "0 enqueue  '1' [1,2] ok\n0 dequeue  [3,4] ok saw '1'\n"
          "0 dequeue  [5,6] ok saw nothing",
-         {0},
+         {},
          LINEAR_EDN},
         {"[:info :info :read][:a :invoke :write 1][:a :info :write 1]"
          "[\"b c\" :invoke :read][\"b c\" :ok :read 2]"
          "[:nemesis :invoke :cut][:nemesis :ok :cut]",
          "a put  '1' [1,-] maybe\nb c get  [3,4] ok saw '2'\n"
          "note 0 info: read\nnote 4 nemesis: cut\nnote 4 nemesis: cut",
-         {0},
+         {},
          LINEAR_EDN},
     };
     expect(rows, sizeof rows / sizeof rows[0]);
@@ -343,12 +343,12 @@ START_TEST(elle)
          "\"value\":[3,4],\"index\":1},{\"process\":\"nemesis\",\"type\":"
          "\"info\",\"f\":\"cut\",\"value\":{\"a\":null}}]",
          "0 cas  '3'->'4' [1,2] failed\nnote 2 nemesis: cut {<22>a<22>:null}",
-         {0},
+         {},
          LINEAR_ELLE},
         {"{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n"
          "{\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":\"\\t\"}\n",
          "0 get  [1,2] ok saw '<09>'",
-         {0},
+         {},
          LINEAR_ELLE},
         {"[{\"f\":\"w\",\"process\":0,\"type\":\"invoke\",\"value\":[1,true]}]",
          "0 put 1 'true' [1,-] maybe",
@@ -358,12 +358,12 @@ START_TEST(elle)
          "{\"f\":\"r\",\"process\":1,\"type\":\"ok\",\"value\":3,\"index\":-1},"
          "{\"f\":\"r\",\"process\":1,\"type\":\"invoke\",\"index\":-1}]",
          "1 get  [1,2] ok saw '3'\n1 get  [3,-] maybe",
-         {0},
+         {},
          LINEAR_ELLE},
         {"[{\"f\":\"w\",\"process\":\"a\",\"type\":\"invoke\",\"value\":1},"
          "{\"f\":\"w\",\"process\":\"a\",\"type\":\"fail\",\"value\":1}]",
          "a put  '1' [1,2] failed",
-         {0},
+         {},
          LINEAR_ELLE},
         {"[]", "", {.format = LINEAR_ELLE}, LINEAR_ELLE},
     };
@@ -394,7 +394,7 @@ START_TEST(lines_have_locks_sets_and_queues)
         {OP("acquire") "\"v\":\"h\",\"r\":\"ok\"}\n" OP(
              "release") "\"v\":\"h\",\"r\":\"no\"}",
          "c acquire k 'h' [1,2] ok\nc release k 'h' [1,2] no",
-         {0},
+         {},
          LINEAR_LINES},
         {OP("add") "\"v\":\"a\",\"r\":\"no\"}\n" OP(
              "remove") "\"v\":\"a\",\"r\":\"ok\"}\n" OP("contains") "\"v\":"
@@ -403,14 +403,14 @@ START_TEST(lines_have_locks_sets_and_queues)
                                                                     "\"no\"}",
          "c add k 'a' [1,2] no\nc remove k 'a' [1,2] ok\n"
          "c contains k 'a' [1,2] no",
-         {0},
+         {},
          LINEAR_LINES},
         {OP("enqueue") "\"v\":\"a\",\"r\":\"ok\"}\n" OP(
              "dequeue") "\"v\":\"a\",\"r\":\"ok\"}\n" OP("dequeue") "\"r\":"
                                                                     "\"ok\"}",
          "c enqueue k 'a' [1,2] ok\nc dequeue k [1,2] ok saw 'a'\n"
          "c dequeue k [1,2] ok saw nothing",
-         {0},
+         {},
          LINEAR_LINES},
     };
     expect(rows, sizeof rows / sizeof rows[0]);

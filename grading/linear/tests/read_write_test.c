@@ -36,7 +36,7 @@ START_TEST(lines_are_written_so)
 {
     struct linear_history h;
     linear_history_init(&h);
-    char *error = read_text(WRITTEN, (struct linear_reading){0}, &h);
+    char *error = read_text(WRITTEN, (struct linear_reading){}, &h);
     ck_assert_msg(error == NULL, "%s", error);
     char *text = NULL;
     size_t size = 0;
@@ -61,7 +61,7 @@ START_TEST(notes_end_no_operation)
         linear_history_init(&back);
         char *error = read_text("[0 :invoke :write 5] [2 :invoke :read]"
                                 "[1 :info :read] [2 :ok :read 5]",
-                                (struct linear_reading){0}, &h);
+                                (struct linear_reading){}, &h);
         ck_assert_msg(error == NULL, "%s", error);
         char *text = NULL;
         size_t size = 0;
@@ -69,7 +69,7 @@ START_TEST(notes_end_no_operation)
         error = linear_convert(out, &h, formats[i]);
         fclose(out);
         ck_assert_msg(error == NULL, "%s", error);
-        error = read_text(text, (struct linear_reading){0}, &back);
+        error = read_text(text, (struct linear_reading){}, &back);
         ck_assert_msg(error == NULL, "%s", error);
         char *dump = read_dump(&back);
         ck_assert_str_eq(dump, "0 put  '5' [1,-] maybe\n"
@@ -91,7 +91,7 @@ static void expect_refused(const char *text, enum linear_format to,
 {
     struct linear_history h;
     linear_history_init(&h);
-    char *error = read_text(text, (struct linear_reading){0}, &h);
+    char *error = read_text(text, (struct linear_reading){}, &h);
     ck_assert_msg(error == NULL, "%s", error);
     char *written = NULL;
     size_t size = 0;

@@ -214,7 +214,7 @@ void served_draw(struct random *r, const struct serving *s,
                  struct linear_history *h)
 {
     enum { IDLE, CALLED, SERVED } stage[CLIENTS_MAX] = {IDLE};
-    size_t open[CLIENTS_MAX] = {0};
+    size_t open[CLIENTS_MAX] = {};
     struct server v = {.r = r, .s = s, .h = h};
     linear_history_init(h);
     h->elle = s->type > SERVED_TXNS;

@@ -116,7 +116,7 @@ static void change_times(struct random *r, struct linear_history *h)
 
 static void draw(struct random *r, unsigned with, struct linear_history *h)
 {
-    struct state state = {0};
+    struct state state = {};
     linear_history_init(h);
     linear_key(h, "x");
     linear_key(h, "y");
@@ -138,7 +138,7 @@ static void expect_replay(const struct linear_history *h)
     size_t count = 0;
     size_t *order = linear_witness(h, 0, NULL, &count);
     ck_assert_ptr_nonnull(order);
-    struct state state = {0};
+    struct state state = {};
     int64_t now = 0;
     for (size_t i = 0; i < count; i++) {
         const struct linear_op *op = &h->ops[order[i]];
@@ -156,7 +156,7 @@ static bool expect_explained(const struct linear_history *h,
                              const struct linear_report *report)
 {
     struct linear_explanation e;
-    struct state nothing = {0};
+    struct state nothing = {};
     linear_explain(h, NULL, report, &e);
     ck_assert_uint_gt(e.op_count, 0);
     ck_assert_uint_gt(e.minimal.count, 0);
@@ -178,7 +178,7 @@ START_TEST(verdicts_are_those_of_a_search)
     for (size_t run = 0; run < (size_t)4 * RUNS; run++) {
         struct linear_history h;
         struct linear_report report;
-        struct state nothing = {0};
+        struct state nothing = {};
         draw(&r, profiles[run % 4], &h);
         bool right = orders_any(&h, &nothing, sizeof nothing, step);
         enum linear_verdict verdict = linear_check(&h, NULL, &report);
@@ -293,7 +293,7 @@ static void change_read(struct random *r, struct linear_history *h)
 
 static void draw_elle(struct random *r, bool lists, struct linear_history *h)
 {
-    struct texts_state state = {{{0}}};
+    struct texts_state state = {};
     linear_history_init(h);
     h->elle = true;
     linear_key(h, "x");
@@ -309,11 +309,11 @@ START_TEST(verdicts_of_elles_histories_are_those_of_a_search)
 {
     struct random r;
     random_init(&r, random_seed());
-    size_t found[2] = {0};
+    size_t found[2] = {};
     for (size_t run = 0; run < (size_t)2 * RUNS; run++) {
         struct linear_history h;
         struct linear_report report;
-        struct texts_state nothing = {{{0}}};
+        struct texts_state nothing = {};
         bool lists = run % 2 == 0;
         draw_elle(&r, lists, &h);
         bool right = orders_any(&h, &nothing, sizeof nothing, elle_step);

@@ -1,6 +1,5 @@
 // Equal values must compare equal in every spelling, type of history and
 // format, and a return must agree with its call.
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

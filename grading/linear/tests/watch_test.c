@@ -69,7 +69,7 @@ static bool passes_window(const struct sample *s, size_t *most)
     struct window w;
     struct linear_reading how;
     ck_assert_ptr_null(judged_reading(&s->a, &how));
-    window_init(&w, how, (struct linear_options){0}, s->a.window);
+    window_init(&w, how, (struct linear_options){}, s->a.window);
     *most = 0;
     for (size_t at = 0; at < s->size && w.doubt == NULL;) {
         size_t size =
@@ -145,7 +145,7 @@ static int expect_same(const struct sample *s, size_t pause)
 START_TEST(watch_says_what_check_says)
 {
     unsigned long wanted = histories_wanted(HISTORIES);
-    unsigned long statuses[4] = {0};
+    unsigned long statuses[4] = {};
     unsigned long forgetful = 0;
     char *counter = compile_model("counter");
     struct random r;

@@ -69,8 +69,8 @@ static bool add_writes(struct writers *w)
     const struct graph *g = w->g;
     const struct linear_act *acts = g->acts;
     const size_t count = g->act_count;
-    uint32_t written[AHEAD] = {0}; // hashes
-    uint32_t found[LATER] = {0};
+    uint32_t written[AHEAD] = {}; // hashes
+    uint32_t found[LATER] = {};
     table_init(&w->table, acts, count);
     w->sources = big_alloc(count + 1, sizeof w->sources[0]);
     for (uint32_t a = 0; a < count + LATER; a++) {

@@ -185,7 +185,7 @@ static void join(struct window *w, struct view *v, bool ended)
     past_join(&w->past, &v->recent, &v->h);
     w->keys = xrealloc(w->keys, (v->h.keys.count + 1) * sizeof w->keys[0]);
     for (size_t i = w->counts.keys; i <= v->h.keys.count; i++)
-        w->keys[i] = (struct window_key){0};
+        w->keys[i] = (struct window_key){};
     w->counts.keys = v->h.keys.count;
     w->counts.txns = is_txns(&v->h);
     size_t recent = w->lines / RECENT + 1;

@@ -46,7 +46,7 @@ void bare_start(enum bench_mode mode, int *fds, int count)
 
 void bare_gather(const int *fds, int count)
 {
-    char data[BENCH_BLOB] = {0};
+    char data[BENCH_BLOB] = {};
     for (int i = 0; i < count; i++)
         if (write(fds[i], data, BENCH_BLOB) != BENCH_BLOB)
             err(1, "a bare request");

@@ -5,8 +5,6 @@
 #ifndef GRADING_BENCH_BENCH_H
 #define GRADING_BENCH_BENCH_H
 
-#include <stdbool.h>
-
 enum bench_mode {
     BENCH_SAME,  // all on CPU 0: what it costs
     BENCH_CROSS, // callers on CPU 0, servers on CPU 1: how long it takes

@@ -160,7 +160,7 @@ static void compare(struct side *s, const char *store)
 // reports the sums of each server's peak memory and peak disk use, in MB.
 static void put_until(struct side *s, int puts, double peaks[2])
 {
-    int64_t most[RAFTS][2] = {{0}};
+    int64_t most[RAFTS][2] = {};
     for (; s->puts < puts; s->puts++) {
         s->at = s->puts % KEYS % RAFTS;
         bench_check(causal_put_ns(s) > 0, "a Put");

@@ -34,7 +34,7 @@ static void ping_echo(Bench__Ping_Service *service, const Bench__Blob *request,
     reply(request, call);
 }
 
-_Noreturn void bench_serve_echo(const char *folder, const char *name)
+[[noreturn]] void bench_serve_echo(const char *folder, const char *name)
 {
     struct node *node;
     bench_check(node_open(folder, name, true, &node) == ERR_OK, "node_open");

@@ -3,8 +3,6 @@
 #ifndef GRADING_BENCH_ECHO_H
 #define GRADING_BENCH_ECHO_H
 
-#include <stdbool.h>
-
 #include "common/rpc/node.h"
 #include "common/rpc/rpc.h"
 #include "grading/staff/bench/bench.pb-c.h"
@@ -16,7 +14,7 @@ enum {
 
 extern const struct rpc_method bench_echo_method;
 
-_Noreturn void bench_fail(const char *what);
+[[noreturn]] void bench_fail(const char *what);
 
 // Ends the program if it is not good. Inline, so that clang-tidy knows that.
 static inline void bench_check(bool good, const char *what)
@@ -28,7 +26,7 @@ static inline void bench_check(bool good, const char *what)
 Bench__Blob bench_blob(void);
 
 // Serves as node `name` of the cluster in `folder`, until it is killed.
-_Noreturn void bench_serve_echo(const char *folder, const char *name);
+[[noreturn]] void bench_serve_echo(const char *folder, const char *name);
 
 // One call to such a server. False: it went wrong.
 bool bench_echo(struct node *node, const char *to);

@@ -2,7 +2,6 @@
 #ifndef GRADING_BENCH_ETCDS_H
 #define GRADING_BENCH_ETCDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

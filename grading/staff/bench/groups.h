@@ -2,7 +2,6 @@
 #ifndef GRADING_BENCH_GROUPS_H
 #define GRADING_BENCH_GROUPS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #define GRADING_BENCH_GRPC_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct grpc;

@@ -125,7 +125,7 @@ static struct cost measure_here(const char *path, bool wrong)
 {
     struct cost c = {.lines_ms = count_lines_ms(path)};
     struct linear_history h;
-    struct linear_reading how = {0};
+    struct linear_reading how = {};
     struct linear_report r;
     linear_history_init(&h);
     int64_t begin_ns = clock_now_ns();
@@ -190,7 +190,7 @@ static void bench_formats(const char *folder, const char *path)
                      xasprintf("%s/as-porcupine", folder)};
     const enum linear_format formats[] = {LINEAR_LINES, LINEAR_PORCUPINE};
     struct linear_history h;
-    struct linear_reading how = {0};
+    struct linear_reading how = {};
     linear_history_init(&h);
     char *bad = linear_read_file(path, &how, &h);
     for (size_t i = 0; i < 2 && bad == NULL; i++) {
@@ -255,7 +255,7 @@ static double bench_files(const char *folder)
 static double check_text_ms(const char *text, size_t size)
 {
     struct linear_history h;
-    struct linear_reading how = {0};
+    struct linear_reading how = {};
     struct linear_report r;
     int64_t begin_ns = clock_now_ns();
     linear_history_init(&h);

@@ -93,7 +93,7 @@ static double catch_up_ms(void *outage)
 {
     const struct outage *o = outage;
     struct rafts *r = o->rafts;
-    Raft__RaftStatusReply leader, returned = {0};
+    Raft__RaftStatusReply leader, returned = {};
     int64_t begin_ms = clock_now_ms();
     bench_check(rafts_status(r, rafts_leader(r), &leader), "the leader");
     rafts_start_one(r, DOWN);

@@ -3,7 +3,6 @@
 #define GRADING_BENCH_RAFTS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "grading/staff/bench/store.h"

@@ -105,7 +105,7 @@ static double memory_early_mb(void *world)
 
 static void run_slow(void)
 {
-    struct world w = {0};
+    struct world w = {};
     world_start(&w, BENCH_FREE, true);
     const struct store_slow slow = {
         .put = "rsm: Put / round trip, calls take 2 ms",
@@ -129,7 +129,7 @@ int main(int argc, char **argv)
         return 0;
     }
     bool cross = mode == BENCH_CROSS;
-    struct world w = {0};
+    struct world w = {};
     world_start(&w, mode, false);
     struct bench all[] = {
         {"rsm: Put / round trip", "us", store_world_put_us,

@@ -24,7 +24,7 @@ void sim_runs_execute(const char *program, const char *test, const char *option,
         .output = "/dev/null",
     };
     struct process *p = NULL;
-    struct process_end end = {0};
+    struct process_end end = {};
     bench_check(process_spawn(&spec, &p) == ERR_OK &&
                     process_wait(p, CLOCK_NEVER, &end) == ERR_OK &&
                     end.exited && end.code == 0,

@@ -3,7 +3,6 @@
 #ifndef GRADING_BENCH_STORE_H
 #define GRADING_BENCH_STORE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

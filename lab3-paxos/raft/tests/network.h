@@ -6,7 +6,6 @@
 #ifndef LAB3_RAFT_TESTS_NETWORK_H
 #define LAB3_RAFT_TESTS_NETWORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { NETWORK_SERVERS = 5 }; // at most

@@ -83,7 +83,7 @@ static bool adopts_term_of_pre_vote(void)
     request.term = 1;
     request.candidate_id = 1;
     request.pre_vote = true;
-    election_on_request(&voter, &request, 0);
+    (void)election_on_request(&voter, &request, 0);
     bool adopts = voter.current_term == 1;
     raft_release(&voter);
     return adopts;

@@ -72,7 +72,7 @@ static uint64_t snapshot_digest(const struct raft_log *log)
     if (log->snapshot == NULL)
         return 0;
     struct slice state = entry_command(log->snapshot);
-    struct head head = {0};
+    struct head head = {};
     uint64_t hash = 0;
     if (state.size >= SAFETY_SMALL_STATE) {
         memcpy(&head, state.data, sizeof head);
@@ -318,7 +318,7 @@ static void note_rejoining(unsigned i)
 
 void safety_forget(unsigned i)
 {
-    lives[i] = (struct life){0};
+    lives[i] = (struct life){};
 }
 
 // Checks a server whose state has changed.

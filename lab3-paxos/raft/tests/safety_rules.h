@@ -13,7 +13,6 @@
 #ifndef LAB3_RAFT_TESTS_SAFETY_RULES_H
 #define LAB3_RAFT_TESTS_SAFETY_RULES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lab3-paxos/raft/snapshot.h"

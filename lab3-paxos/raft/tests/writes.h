@@ -5,7 +5,6 @@
 #ifndef LAB3_RAFT_TESTS_WRITES_H
 #define LAB3_RAFT_TESTS_WRITES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 // Erases the records of server `i`. Call it for each server when a run ends.

@@ -391,7 +391,7 @@ static void end_phase_two(void)
         judged_commit_finish(coordinator, &phase_two);
     for (size_t i = 0; i < phase_two.n_decisions; i++)
         txn__decision__free_unpacked(decisions[i], NULL);
-    phase_two = (struct phase_two){0};
+    phase_two = (struct phase_two){};
     memset(is_skipped, 0, sizeof is_skipped);
 }
 

@@ -142,7 +142,7 @@ void judged_due_release(void)
 {
     for (uint64_t gid = 1; gid <= GROUPS; gid++) {
         due_release(&scanners[gid].due);
-        scanners[gid].due = (struct due){0};
+        scanners[gid].due = (struct due){};
         scanners[gid].n_timers = 0;
     }
 }

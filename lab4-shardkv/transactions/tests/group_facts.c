@@ -22,7 +22,7 @@ struct value value_of_bytes(ProtobufCBinaryData bytes)
 
 struct value value_of_found(const Txn__Found *found)
 {
-    return found->found ? value_of_bytes(found->value) : (struct value){0};
+    return found->found ? value_of_bytes(found->value) : (struct value){};
 }
 
 bool values_are_equal(struct value a, struct value b)
@@ -185,7 +185,7 @@ unsigned facts_values(const struct txns *t, struct value values[KEYS])
         struct slice name = slice_text(key_name(key));
         const struct kv *shard = shards_kv(shards, name);
         struct slice stored;
-        values[key] = (struct value){0};
+        values[key] = (struct value){};
         if (shard == NULL)
             continue;
         served |= 1U << key;

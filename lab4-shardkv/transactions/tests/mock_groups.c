@@ -35,7 +35,7 @@ static struct {
 
 static struct mutex lock;                      // guards the groups during a run
 static const struct mock_judge *_Atomic judge; // NULL between runs
-static _Thread_local bool is_test_thread;
+static thread_local bool is_test_thread;
 static int64_t began_ms;
 static _Atomic bool has_called; // in this run
 static _Atomic bool has_threads;

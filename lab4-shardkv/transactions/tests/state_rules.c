@@ -381,7 +381,7 @@ static void judge_get(const struct watched *w, const struct rule_text *rule,
 {
     const Kv__Answer *read = w->reply->single;
     unsigned key = lowest_key(w->was.keys);
-    struct value found = {0};
+    struct value found = {};
     if (read != NULL && read->status == KV__STATUS__OK)
         found = value_of_bytes(read->value);
     rule_expect(rule, values_are_equal(found, values[key]),
@@ -456,7 +456,7 @@ static void judge_runs(const struct change *c, struct expectation *e)
 
 static void judge_values(const struct change *c)
 {
-    struct expectation e = {0};
+    struct expectation e = {};
     memcpy(e.values, c->values, sizeof e.values);
     for (size_t i = 0; i < c->count; i++) {
         const struct watched *w = &c->subtxns[i];

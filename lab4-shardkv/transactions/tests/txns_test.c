@@ -335,7 +335,7 @@ static void all_votes_or_no_commit(void *arg)
     unsigned ann = begin(ANN, 1, "1=a 3=a");
     expect(ann, YES);
     ck_assert_msg(
-        decide_by(ann, (unsigned[GROUPS + 1]){0}) == 0,
+        decide_by(ann, (unsigned[GROUPS + 1]){}) == 0,
         "votes_decide(YES, no vote yet) is a decision; expected NULL");
     expect_stored(1, 1, NULL);
     know("2113"); // a client that is wrong about key 3

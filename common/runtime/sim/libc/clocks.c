@@ -8,6 +8,7 @@
 // processes never read the same, so nodes that start together must not either:
 // each node's clocks are slightly ahead, by less than a message takes.
 #include <errno.h>
+#include <stdckdint.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -73,8 +74,8 @@ static int64_t add_ns(int64_t base_ns, const struct timespec *t)
     int64_t ns;
     if (t->tv_sec < 0)
         return 0;
-    if (__builtin_mul_overflow(t->tv_sec, NS_PER_S, &ns) ||
-        __builtin_add_overflow(ns, base_ns + t->tv_nsec, &ns))
+    if (ckd_mul(&ns, t->tv_sec, NS_PER_S) ||
+        ckd_add(&ns, ns, base_ns + t->tv_nsec))
         return CLOCK_NEVER;
     return ns < 0 ? 0 : ns;
 }
@@ -114,7 +115,7 @@ int __wrap_gettimeofday(struct timeval *out, struct timezone *zone)
     if (out != NULL)
         TIMESPEC_TO_TIMEVAL(out, &now);
     if (zone != NULL)
-        *zone = (struct timezone){0};
+        *zone = (struct timezone){};
     return 0;
 }
 

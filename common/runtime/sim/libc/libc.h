@@ -9,7 +9,6 @@
 #ifndef COMMON_RUNTIME_SIM_LIBC_LIBC_H
 #define COMMON_RUNTIME_SIM_LIBC_LIBC_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -37,7 +36,7 @@ struct sim_libc_thread {
     int status;       // for thrd_join
     char name[16];    // from pthread_setname_np
     void **values;    // by key; owned
-    char *variables;  // the _Thread_local ones; owned
+    char *variables;  // the thread_local ones; owned
     size_t module;    // the loader's number for these
 };
 

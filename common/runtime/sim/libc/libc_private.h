@@ -2,7 +2,6 @@
 #ifndef COMMON_RUNTIME_SIM_LIBC_LIBC_PRIVATE_H
 #define COMMON_RUNTIME_SIM_LIBC_LIBC_PRIVATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>
@@ -35,7 +34,7 @@ int sim_libc_c11_result(int error);
 // The thread with this id; NULL: it has been freed, or its node has ended.
 struct thread *sim_libc_thread(int id);
 
-_Noreturn void sim_libc_exit(int status); // as exit() does
+[[noreturn]] void sim_libc_exit(int status); // as exit() does
 
 // Bytes that depend only on the run's seed, the node's incarnation, and how
 // many it has drawn.

@@ -44,7 +44,7 @@ void sim_libc_node_begins(void)
 {
     // libc caches the time zone, which must outlive this node's heap.
     int heap = sim_heap_use(HEAP_TEST);
-    localtime_r(&(time_t){0}, &(struct tm){0});
+    localtime_r(&(time_t){0}, &(struct tm){});
     sim_heap_use(heap);
     optind = 1;
     sim_libc()->started_ns = sim_now_ns();
@@ -105,30 +105,30 @@ int __wrap_at_quick_exit(void (*fn)(void))
 
 // --- Ending -----------------------------------------------------------------
 
-_Noreturn void sim_libc_exit(int status)
+[[noreturn]] void sim_libc_exit(int status)
 {
     sim_libc_node_exits(status);
     process_leave(status);
 }
 
-_Noreturn void __wrap_exit(int status)
+[[noreturn]] void __wrap_exit(int status)
 {
     sim_libc_exit(status);
 }
 
-_Noreturn void __wrap_quick_exit(int status)
+[[noreturn]] void __wrap_quick_exit(int status)
 {
     run_handlers(&sim_libc()->at_quick_exit, status);
     process_leave(status);
 }
 
-_Noreturn void __wrap__exit(int status)
+[[noreturn]] void __wrap__exit(int status)
 {
     sim_peek_abandon();
     process_leave(status);
 }
 
-_Noreturn void __wrap__Exit(int status) SAME_AS(_exit);
+[[noreturn]] void __wrap__Exit(int status) SAME_AS(_exit);
 
 // --- Ending with a message: <err.h> and <error.h> ---------------------------
 
@@ -149,7 +149,7 @@ static const char *program_path(void)
     return sim_thread()->node->argv[0];
 }
 
-__attribute__((format(printf, 2, 0))) static _Noreturn void
+[[noreturn]] __attribute__((format(printf, 2, 0))) static void
 exit_with_message(int status, const char *format, va_list args,
                   const char *cause)
 {
@@ -158,26 +158,26 @@ exit_with_message(int status, const char *format, va_list args,
     sim_libc_exit(status);
 }
 
-__attribute__((format(printf, 2, 0))) _Noreturn void
+[[noreturn]] __attribute__((format(printf, 2, 0))) void
 __wrap_verr(int status, const char *format, va_list args)
 {
     exit_with_message(status, format, args, strerror(errno));
 }
 
-__attribute__((format(printf, 2, 0))) _Noreturn void
+[[noreturn]] __attribute__((format(printf, 2, 0))) void
 __wrap_verrx(int status, const char *format, va_list args)
 {
     exit_with_message(status, format, args, NULL);
 }
 
-_Noreturn void __wrap_err(int status, const char *format, ...)
+[[noreturn]] void __wrap_err(int status, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
     __wrap_verr(status, format, args);
 }
 
-_Noreturn void __wrap_errx(int status, const char *format, ...)
+[[noreturn]] void __wrap_errx(int status, const char *format, ...)
 {
     va_list args;
     va_start(args, format);

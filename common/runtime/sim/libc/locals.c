@@ -1,5 +1,5 @@
 // locals.c - what each thread has for itself: the values of keys, and
-// _Thread_local variables.
+// thread_local variables.
 #include <errno.h>
 #include <limits.h>
 #include <link.h>
@@ -90,7 +90,7 @@ int __wrap_tss_set(tss_t key, void *value)
     return sim_libc_c11_result(__wrap_pthread_setspecific(key, value));
 }
 
-// --- _Thread_local ----------------------------------------------------------
+// --- thread_local ----------------------------------------------------------
 //
 // Code in a shared object asks __tls_get_addr for the address of each such
 // variable (Drepper, "ELF Handling For Thread-Local Storage", 3.4 and 4.1).

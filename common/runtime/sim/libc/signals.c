@@ -50,7 +50,7 @@ static void run_handler(void *node)
         return; // the node has removed it meanwhile
     if ((action.sa_flags & SA_SIGINFO) != 0)
         action.sa_sigaction(SIGTERM, &(siginfo_t){.si_signo = SIGTERM},
-                            &(ucontext_t){0});
+                            &(ucontext_t){});
     else
         action.sa_handler(SIGTERM);
 }

@@ -140,7 +140,7 @@ static int create(struct start start, bool is_detached, pthread_t *handle,
 static int create_real(pthread_t *handle, const pthread_attr_t *attributes,
                        void *(*fn)(void *arg), void *arg)
 {
-    __typeof__(pthread_create) *real;
+    typeof(pthread_create) *real;
     *(void **)&real = dlsym(RTLD_NEXT, "pthread_create");
     return real(handle, attributes, fn, arg);
 }
@@ -180,7 +180,7 @@ static struct thread *another_thread(void)
 }
 
 // After its main thread has ended, a process lives as long as any other thread.
-static _Noreturn void end_thread(const void *where)
+[[noreturn]] static void end_thread(const void *where)
 {
     if (sim_thread() != sim_libc()->main_thread)
         sim_thread_end();
@@ -190,13 +190,13 @@ static _Noreturn void end_thread(const void *where)
     sim_libc_exit(0);
 }
 
-_Noreturn void __wrap_pthread_exit(void *result)
+[[noreturn]] void __wrap_pthread_exit(void *result)
 {
     sim_thread()->libc.result = result;
     end_thread(CALLER);
 }
 
-_Noreturn void __wrap_thrd_exit(int status)
+[[noreturn]] void __wrap_thrd_exit(int status)
 {
     sim_thread()->libc.status = status;
     end_thread(CALLER);

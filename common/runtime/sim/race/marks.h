@@ -19,7 +19,7 @@ void __tsan_write_range(void *data, long size);
 // The branch that is not chosen must compile too, but a bit-field or a constant
 // has no address. So that branch gets a placeholder.
 #define RACE_STRUCT(x) RACE_IF_STRUCT(x, x, *(char *)0)
-#define RACE_AT(x, address) *(__typeof__(RACE_STRUCT(x)) *)(address)
+#define RACE_AT(x, address) *(typeof(RACE_STRUCT(x)) *)(address)
 
 #define RACE_ARGUMENT(x)                                                       \
     RACE_IF_STRUCT(                                                            \
@@ -33,7 +33,7 @@ void __tsan_write_range(void *data, long size);
 #define RACE_TARGET(x)                                                         \
     RACE_IF_STRUCT(x, RACE_AT(x, __race_target = &RACE_STRUCT(x)), x)
 #define RACE_PLAIN_SIZE(x)                                                     \
-    _Generic(&x, __typeof__((void)0, x) * : sizeof x, default : 0)
+    _Generic(&x, typeof((void)0, x) * : sizeof x, default : 0)
 #define RACE_ASSIGNED(x)                                                       \
     RACE_IF_STRUCT(                                                            \
         x, __tsan_write_range(__race_target, RACE_PLAIN_SIZE(RACE_STRUCT(x))), \

@@ -5,7 +5,6 @@
 // previous failure. Several repetitions of a test can fail at once, and each
 // then reads the saved files to draw its report. So a process must be able to
 // rely on its copy until it has finished, while the others wait.
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -26,7 +25,7 @@ enum {
 // below failed/, and reads the copy a moment later, as `trace` does. Exits with
 // 0 if the copy is complete. kept_copy returns the copy's path, and makes the
 // other processes wait until this one has exited.
-static _Noreturn void save_and_read_back(void)
+[[noreturn]] static void save_and_read_back(void)
 {
     char *copy = kept_copy("failed", "suite", "a test", "files");
     bool is_complete = copy != NULL;

@@ -1,7 +1,6 @@
 #include "grading/harness/cluster/tests/victim.h"
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 #ifndef GRADING_RUNNER_TESTS_CALL_H
 #define GRADING_RUNNER_TESTS_CALL_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "common/runtime/process.h"

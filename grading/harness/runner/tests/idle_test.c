@@ -82,7 +82,7 @@ END_TEST
 START_TEST(other_processors_do_not_count)
 {
     long processors = sysconf(_SC_NPROCESSORS_ONLN);
-    cpu_set_t one = {0};
+    cpu_set_t one = {};
     CPU_SET((size_t)sched_getcpu(), &one);
     ck_assert_int_eq(sched_setaffinity(0, sizeof one, &one), 0);
     ck_assert(processors == 1 || !idle_is_usable());

@@ -47,7 +47,7 @@ static void reset_lab(void)
         free(tests[i].message);
     run.test_count = 0;
     probes_release(&probes);
-    probes = (struct probes){0};
+    probes = (struct probes){};
 }
 
 // Adds a test with processes to part A. It has passed, unless it is charged

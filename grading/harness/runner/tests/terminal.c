@@ -8,7 +8,6 @@
 #include <check.h>
 #include <poll.h>
 #include <pty.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>

@@ -234,7 +234,7 @@ START_TEST(gdb_in_a_simulation_leaves_nothing)
     quit_gdb();
     expect_no_process();
     // The harness names its temporary directories lab-XXXXXX.
-    glob_t left = {0};
+    glob_t left = {};
     ck_assert_int_eq(glob(tmp_path("lab-*"), 0, NULL, &left), GLOB_NOMATCH);
 }
 END_TEST

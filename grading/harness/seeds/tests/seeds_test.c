@@ -381,7 +381,7 @@ static void pass_sixty(enum victim victim, size_t counts[PLAN_KINDS])
 // And some of them have died with something unsynced, or this shows nothing.
 START_TEST(a_power_failure_leaves_what_was_synced)
 {
-    size_t counts[PLAN_KINDS] = {0};
+    size_t counts[PLAN_KINDS] = {};
     pass_sixty(DURABLE, counts);
     pass_sixty(JOURNAL, counts);
     ck_assert_uint_gt(counts[PLAN_TEAR], 3);

@@ -254,7 +254,7 @@ static void victim_stalls(struct cluster *c)
 {
     struct swarm_promise promise = kept_promise;
     promise.groups[0] = (struct swarm_group){"s1 s2 s3 s4", SWARM_MAJORITY};
-    promise.groups[1] = (struct swarm_group){0};
+    promise.groups[1] = (struct swarm_group){};
     swarm_run(c, &promise, start(c, ALLOW_PAUSE));
 }
 

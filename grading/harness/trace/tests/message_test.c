@@ -126,7 +126,7 @@ START_TEST(what_is_long_is_cut_and_its_size_told)
         "... (100 bytes), value: <00*16 02 00*3>}");
     ck_assert_str_eq(printed(&pair.base, 12), "{key: \"xx...");
 
-    uint32_t numbers[100] = {0};
+    uint32_t numbers[100] = {};
     Things__Thing thing = THINGS__THING__INIT;
     thing.n_numbers = 100;
     thing.numbers = numbers;

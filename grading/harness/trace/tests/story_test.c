@@ -66,7 +66,7 @@ static void expect_causal(const struct fiction *f)
     for (int i = 0; i < NODES; i++)
         all += f->story.nodes[i].count;
     ck_assert_uint_eq(count, all);
-    size_t next[NODES] = {0};
+    size_t next[NODES] = {};
     int wrong = 0;
     for (size_t i = 0; i < count; i++) {
         wrong += steps[i].event->index != next[steps[i].node]++;
@@ -146,7 +146,7 @@ START_TEST(clocks_that_lie_lose_no_event)
     size_t count;
     struct story_step *steps = story_tell(&f.story, &count);
     ck_assert_uint_eq(count, 30);
-    size_t next[NODES] = {0};
+    size_t next[NODES] = {};
     for (size_t i = 0; i < count; i++)
         ck_assert_uint_eq(steps[i].event->index, next[steps[i].node]++);
     free(steps);

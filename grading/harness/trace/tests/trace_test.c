@@ -127,7 +127,7 @@ static void note_call(struct cluster *c)
     request.attempt = &attempt;
     Mr__HeartbeatReply reply = MR__HEARTBEAT_REPLY__INIT;
     reply.wanted = true;
-    uint32_t clock[FAULT_NODES_MAX] = {0};
+    uint32_t clock[FAULT_NODES_MAX] = {};
     note(c, 2, TRACE_SEND, 2, 0, 0, packed(&request.base), clock);
     note(c, 0, TRACE_RECEIVE, 2, 0, 0, packed(&request.base), clock);
     note(c, 0, TRACE_REPLY, 2, 0, 0, packed(&reply.base), clock);
@@ -140,7 +140,7 @@ START_TEST(each_kind_of_event_is_readable)
     cluster_init(&c);
     struct slice none = slice_text("");
     struct slice line = slice_text("17.250 s1 paxos: slot 7: decided\x1b");
-    uint32_t clock[FAULT_NODES_MAX] = {0}; // one after the other
+    uint32_t clock[FAULT_NODES_MAX] = {}; // one after the other
     note(&c, 2, TRACE_START, 2, 2, 0, slice_text("c1"), clock);
     note_call(&c);
     note(&c, 2, TRACE_REFUSED, 2, 1, RPC_REASON_NO_PEER, none, clock);

@@ -5,8 +5,6 @@
 #ifndef GRADING_SAMPLES_DEEDS_H
 #define GRADING_SAMPLES_DEEDS_H
 
-#include <stdbool.h>
-
 struct deed {
     const char *name; // NULL: the end of the list
     bool (*run)(void);

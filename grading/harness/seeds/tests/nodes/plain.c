@@ -212,7 +212,7 @@ static void double_free(void)
 // A mistake: frees memory that did not come from malloc.
 static void foreign_free(void)
 {
-    static _Alignas(16) char global[64];
+    static alignas(16) char global[64];
     void *volatile block = global + 32;
     free(block); // NOLINT(clang-analyzer-unix.Malloc)
 }

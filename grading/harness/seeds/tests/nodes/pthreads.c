@@ -374,9 +374,9 @@ static void waiting(void)
 static pthread_key_t key;
 static tss_t tss_key;
 static atomic_int destroyed;
-static _Thread_local int local = 7;
-static _Thread_local const char *greeting = "hello";
-_Thread_local _Alignas(64) char buffer[100];
+static thread_local int local = 7;
+static thread_local const char *greeting = "hello";
+thread_local alignas(64) char buffer[100];
 static _Atomic(int *) locals_of[WORKERS];
 
 // The destructor of both keys. The sum shows that it has run for each thread.
