@@ -56,7 +56,7 @@ count() {
         -o ! -path "$folder/${lab:+lab$lab-}*" \) -delete
     [ -n "$(find "$folder" -name '*.gcda')" ] || return 0
     with_branches lcov --capture --gcov-tool "$(gcov_program)" --directory "$folder" \
-        --output-file "$folder/all.info" >/dev/null
+        --base-directory "$PWD" --output-file "$folder/all.info" >/dev/null
     set -- "$PWD/common/*" "$PWD/grading/*" "$PWD/lab*"
     [ -z "$lab" ] || set -- "$PWD/lab$lab-*"
     with_branches lcov --remove "$folder/all.info" "$PWD/*/tests/*" \
