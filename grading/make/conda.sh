@@ -26,10 +26,12 @@ conda_create() { # PREFIX WHAT SIZE ARGUMENT...
     rm -rf "$into"
     umask 022 # the grader compiles as other users
     CONDA_PKGS_DIRS=${CONDA_PKGS_DIRS:-$COURSE_TOOLS/packages} \
-        "$(dirname "$0")/quietly" "$message" "$program" create --quiet --yes \
-        --prefix "$into" --override-channels --channel conda-forge "$@" ||
+        "$(dirname "$0")/quietly" "$message" "$program" create --yes \
+        --prefix "$into" --override-channels --channel conda-forge "$@" || {
+        rm -rf "$into"
         stop "$program failed (no network? if the disk is full, set COURSE_TOOLS to" \
             "another directory)"
+    }
     : >"$into/complete"
 }
 

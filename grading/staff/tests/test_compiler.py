@@ -89,7 +89,7 @@ def test_another_compiler_on_the_command_line_is_refused(machine, script):
     machine.add_gcc("first/gcc", "16.1.0")
     other = machine.add("first/other", script)
     done = machine.make(f"CC={other}")
-    assert done.returncode == 2 and f"CC={other}: the course needs GCC" in done.stderr
+    assert done.returncode == 2 and f"CC={other} does not start GCC 16" in done.stderr
 
 
 def test_gcc_is_installed_once_and_an_interrupted_installation_restarts(machine):
