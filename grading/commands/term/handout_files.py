@@ -94,17 +94,17 @@ def unpack(handout: bytes) -> Files:
     return files
 
 
-def repack(handout: bytes, files: Files) -> bytes:
-    """Returns an archive of `files`, with the handout's top directory and modes."""
+def repack(handout: bytes, files: Files, top: str) -> bytes:
+    """Returns an archive of `files` below the directory `top`, with the modes that they
+    have in `handout`."""
     with tarfile.open(fileobj=io.BytesIO(handout)) as tar:
-        modes = {member.name: member.mode for member in tar}
-    top = min(modes).partition("/")[0]
+        modes = {member.name.partition("/")[2]: member.mode for member in tar}
     plain = io.BytesIO()
     with tarfile.open(fileobj=plain, mode="w", encoding="utf-8") as tar:
         for path, content in sorted(files.items()):
             member = tarfile.TarInfo(f"{top}/{path}")
             member.size, member.mtime = len(content), tree.MTIME
-            member.mode = modes.get(member.name, 0o644)
+            member.mode = modes.get(path, 0o644)
             tar.addfile(member, io.BytesIO(content))
     return gzip.compress(plain.getvalue(), compresslevel=6, mtime=tree.MTIME)
 

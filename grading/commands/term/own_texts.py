@@ -24,6 +24,7 @@ from grading.support.text import clean
 from handout import texts, tree
 
 NOTE, PAGE = "note.txt", tree.ASSIGNMENT
+README = "README.md"
 # Where people may put these two files by mistake, below the term's directory.
 WRONG_PLACES = (".", "*[0-9]", "tests/*", "hidden/*", "handouts", "handouts/[0-9]*")
 # Matches the header of the table of deadlines that publish.py writes.
@@ -153,14 +154,28 @@ def applied_to(generated: bytes, own: OwnTexts, edition: Edition) -> bytes:
     return ("\n\n".join(head) + f"\n{body}").encode()
 
 
+def with_update_notice(readme: bytes, lab: str, edition_number: int) -> bytes:
+    """Returns the README of a corrected handout, which begins with how to apply it."""
+    title, _, body = readme.decode().partition("\n")
+    notice = (
+        f"**This is edition {edition_number} of the handout.** To apply it to an "
+        "earlier edition, and keep your work,\ntype this in the directory that has "
+        "your work:\n\n"
+        f"    make update FROM=../lab{lab}.tar.gz"
+    )
+    return f"{title}\n\n{notice}\n{body}".encode()
+
+
 def add_to_handout(
     handout: bytes, own: OwnTexts, edition: Edition, page: str, edition_number: int
-) -> bytes:
-    """Returns the handout's archive with the term's texts and files. `page` is the
-    path of its assignment."""
+) -> handout_files.Files:
+    """Returns the handout's files with the term's texts and files. `page` is the path
+    of its assignment."""
     files = handout_files.unpack(handout)
     handout_files.refuse_collisions(own.files, files)
     files[page] = applied_to(files[page], own, edition)
+    if edition_number > 1:
+        files[README] = with_update_notice(files[README], edition.name, edition_number)
     files |= {path: file.read_bytes() for path, file in own.files.items()}
     manifest = handout_files.manifest_of(files, own.files, edition_number)
-    return handout_files.repack(handout, files | {handout_files.MANIFEST: manifest})
+    return files | {handout_files.MANIFEST: manifest}

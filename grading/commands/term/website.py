@@ -9,14 +9,11 @@ An *edition* is a lab with the term's tests and points, as it was handed out.
 `edition.told` is the text of the dates and rules that it announced. Files maps a path
 on the site to its contents. Start reading at build().
 """
-import contextlib
 import importlib.util
 import pickle
 import re
 import shutil
-import tarfile
 import tempfile
-import zlib
 from pathlib import Path
 
 from grading.commands import to_type
@@ -35,7 +32,7 @@ from grading.grader.intake.lab_releases import word_in
 from grading.support import disk_space, generated, suites, terminal, version, workbench
 from grading.support.errors import Fatal
 from grading.support.text import clean
-from handout import leaks, tree
+from handout import last_archive, leaks, tree
 from handout.manual import content, home, lectures, markdown, website
 from handout.manual.markdown import Files
 
@@ -102,31 +99,17 @@ def without_lost_anchors(page: str, files: Files) -> bytes:
     return markdown.LINK.sub(checked_link, files[page].decode()).encode()
 
 
-def earlier_labs_in(archive: Path) -> str | None:
-    """Returns the setting `earlier` that a handout was made with, such as "linked", or
-    None if the archive is damaged.
-
-    The value is read from the MANIFEST, since course.toml may have changed
-    afterward.
-    """
-    with contextlib.suppress(tarfile.TarError, EOFError, zlib.error):
-        with tarfile.open(archive) as packed:
-            for entry in packed.getmembers():
-                is_manifest = entry.name.partition("/")[2] == "MANIFEST"
-                if is_manifest and (file := packed.extractfile(entry)):
-                    return word_in(file.read().decode(errors="replace"), "earlier")
-    return None
-
-
 def download_of(term: Term, edition: Edition) -> Path | None:
     """Returns the path of the lab's handout, or None if the handout may contain
     solutions and must stay off the site. Warns if its dates or rules are outdated, and
     raises Fatal if it is damaged."""
     archive = publish.handout_path(term, edition)
     advice = "run " + to_type.command(f"term handout {edition.name}", term)
-    earlier = earlier_labs_in(archive)
-    if earlier is None:
+    contents = last_archive.read(archive)
+    if contents is None:
         raise Fatal(f"{archive} is damaged: {advice}")
+    # course.toml may have changed since the handout was made.
+    earlier = word_in(contents.manifest.decode(errors="replace"), "earlier")
     if earlier != "linked":  # "linked" includes earlier labs only as compiled code
         terminal.say(
             f'{archive} is not on the site: with earlier = "{earlier}", it may have '

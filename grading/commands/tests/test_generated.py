@@ -151,6 +151,13 @@ def test_make_clean_leaves_grades_and_peoples_files(tmp_path):
     assert contents(build).keys() - {"site/.students.json"} == mine.keys()
 
 
+def test_make_clean_keeps_a_labs_last_archive(tmp_path):
+    replace(tmp_path / "build/handout/lab1", {"MANIFEST": "built"})
+    lay(tmp_path / "build/handout", {"lab1.tar.gz": "handed out"})
+    clean(tmp_path)
+    assert contents(tmp_path) == {"build/handout/lab1.tar.gz": "handed out"}
+
+
 def test_make_clean_removes_a_directory_that_has_only_output(tmp_path):
     replace(tmp_path / "build/site/staff", {"a/index.html": "built"})
     lay(tmp_path / "build", {"debug-clang/a.o": "", "failed/a/log": ""})

@@ -31,7 +31,7 @@ from handout import tree
 from handout.labs import TOP
 from handout.manual import website
 
-PAGE = "lab1-mapreduce/assignment.md"
+PAGE, JOB = "lab1-mapreduce/assignment.md", "lab1-mapreduce/job.c"
 POINTS = "<!-- BEGIN points -->\n{}\n<!-- END points -->\n"
 CHECKED_DRAFT, HAND_OUT = actions.checked_draft, actions.hand_out
 
@@ -80,7 +80,7 @@ def update(student, archive):
     return subprocess.run(command, cwd=student, capture_output=True).returncode
 
 
-def test_texts_and_files_change_only_the_page_and_no_release(term):
+def test_texts_and_files_change_only_pages_and_no_release(term):
     before = hand_out(term)
     term.write("texts/1/note.txt", "Room 314\r\n")
     term.write("texts/1/assignment.md", f"# Ours\n\nMine\n{POINTS.format(100)}")
@@ -91,7 +91,7 @@ def test_texts_and_files_change_only_the_page_and_no_release(term):
     assert "term handout 1" in term.run("term", "check")
     after = hand_out(term)
     changed = {path for path in after if after[path] != before.get(path)}
-    assert changed == {PAGE, "MANIFEST", "POLICY.md", ".github/rules.md"}
+    assert changed == {PAGE, "MANIFEST", "README.md", "POLICY.md", ".github/rules.md"}
     assert after["POLICY.md"] == b"special"
     page = after[PAGE].decode()
     assert page.startswith("# Ours\n\n> Room 314\n\n") and "`POLICY.md`" in page
@@ -121,6 +121,60 @@ def test_an_update_brings_and_removes_files_but_keeps_the_students(term):
     assert not (student / "dropped.md").exists()
     assert {name: (student / name).read_bytes() for name in mine} == mine
     assert update(student, older) == 2
+
+
+def unpack_at_home(term):
+    """Returns the top directories that the student has afterward."""
+    home = term.place / "home"
+    home.mkdir(exist_ok=True)
+    command = ["tar", "-xzf", term.top / "handouts/lab1.tar.gz", "-C", home]
+    subprocess.run(command, check=True)
+    return set(home.iterdir())
+
+
+def test_unpacking_a_corrected_handout_keeps_the_students_work(term):
+    archive, known = term.top / "handouts/lab1.tar.gz", set()
+
+    def publish_and_work(*command):
+        term.run("term", *command, "1")
+        (top,) = unpack_at_home(term) - known
+        known.add(top)
+        workbench.lay({JOB: b"mine"}, str(top))
+        assert {(each / JOB).read_bytes() for each in known} == {b"mine"}
+        return top
+
+    assert publish_and_work("handout").name == "lab1"
+    term.write("texts/1/note.txt", "Room 314")
+    publish_and_work("handout")
+    term.settle("", due=("10-25", "10-31", "11-07"))
+    archive.unlink()
+    publish_and_work("handout")
+    term.write("texts/1/note.txt", "Room 315")
+    archive.write_bytes(b"damaged")
+    publish_and_work("correct")
+
+
+def test_an_unchanged_handout_keeps_its_bytes(term):
+    archive = term.top / "handouts/lab1.tar.gz"
+    for note in "first", "second":
+        term.write("texts/1/note.txt", note)
+        hand_out(term)
+        before = archive.read_bytes()
+        hand_out(term)
+        assert archive.read_bytes() == before
+
+
+def test_the_readme_of_a_corrected_handout_says_how_to_update(term):
+    assert b"`make update`" in hand_out(term)["README.md"]
+    (student,) = unpack_at_home(term)
+    workbench.lay({JOB: b"mine"}, str(student))
+    term.write("texts/1/note.txt", "Room 314")
+    readme = hand_out(term)["README.md"].decode()
+    shutil.copy(term.top / "handouts/lab1.tar.gz", student.parent)
+    first_command = re.search(r"(?m)^    (.*)", readme)[1]
+    assert update(student, first_command.removeprefix("make update FROM=")) == 0
+    assert "Room 314" in (student / PAGE).read_text()
+    assert (student / JOB).read_bytes() == b"mine"
 
 
 @pytest.mark.parametrize(

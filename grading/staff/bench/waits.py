@@ -59,7 +59,8 @@ ROWS = [
             ELAPSED,
             5,
             prepare=f"make handout LAB={lab}",
-            reset=f"cd build && rm -rf lab{lab} && tar xf handout/lab{lab}.tar.gz",
+            reset=f"cd build && rm -rf lab{lab} && mkdir lab{lab} && "
+            f"tar xf handout/lab{lab}.tar.gz -C lab{lab} --strip-components=1",
             goal=("92518070", 0.5),
         )
         for lab, suite in ((1, "apps"), (3, "acceptor"))

@@ -5,7 +5,6 @@ Each stage writes a log, and raises Failed if it does not end as it should.
 import csv
 import re
 import shlex
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -41,13 +40,20 @@ def run(log: Path, command: list[str], base: Path = TOP, may_fail: bool = False)
     return said
 
 
+def unpack_handout(archive: Path, base: Path) -> None:
+    """Unpacks into `base`, whatever the archive's top directory is called."""
+    base.mkdir(exist_ok=True)
+    command = ["tar", "-xzf", str(archive), "-C", str(base), "--strip-components=1"]
+    subprocess.run(command, check=True)
+
+
 def solved_handout(place: Path, lab: int, form: str = "") -> Path:
     """Unpacks the archive that students get, and writes the solutions."""
     tree.choose(lab, form)
     base = place / f"lab{tree.name_of(lab)}"
     run(place / "handout.log", ["make", "handout", f"LAB={tree.name_of(lab)}"])
     workbench.remove(str(base))
-    shutil.unpack_archive(TOP / f"build/handout/{base.name}.tar.gz", place)
+    unpack_handout(TOP / f"build/handout/{base.name}.tar.gz", base)
     handout = tree.Handout(tree.Reference(), lab)
     workbench.lay(tree.solved_files(handout, tree.parts(lab)), str(base))
     return base

@@ -37,8 +37,9 @@ test_an_empty_upload_gets_no_points() {
 # `make submission` writes.
 test_both_give_the_same_points() {
     set_up
-    tar -xzf "build/handout/$name.tar.gz" -C "$work"
     student=$work/$name
+    mkdir -p "$student"
+    tar -xzf "build/handout/$name.tar.gz" -C "$student" --strip-components=1
     home=$(sed -n 's/^new //p' "$student/MANIFEST")
     python3 -B -c '
 import sys

@@ -20,7 +20,8 @@ generate() { # LAB
 
 in_handout() {
     generate 1 && cp build/handout/lab1.tar.gz ~ &&
-        cd ~ && tar -xzf lab1.tar.gz && cd lab1 && top=$PWD
+        mkdir -p ~/lab1 && cd ~/lab1 &&
+        tar -xzf ../lab1.tar.gz --strip-components=1 && top=$PWD
 }
 
 # Enters a lab's directory, without the saved runs of earlier commands.
