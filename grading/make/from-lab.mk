@@ -3,6 +3,9 @@ MAKEFLAGS += --no-print-directory
 export COURSE_TYPED_IN := $(CURDIR)
 .PHONY: force all
 .NOTPARALLEL: # `make -j clean test` runs the targets in order
+ifneq ($(LAB),) # the user's choice, which the top Makefile inherits
+THIS_LAB :=
+endif
 
 all:
 	@MAKELEVEL= $(MAKE) -C .. $@

@@ -7,8 +7,10 @@ import pytest
 
 from grading.grader.intake.lab_releases import Releases
 from grading.staff.tests.builders import copy_tree, on_terminal, run, screen_of
+from grading.support import workbench
 from grading.support.errors import Rejected
 from handout import assignments, tree
+from handout.labs import TOP
 
 
 def call(*words):
@@ -75,6 +77,22 @@ def test_make_picks_the_tests_of_an_assignment(name, word):
     said = call("make", "--eval=run:; @echo $(RUN)", "run", f"LAB={name}")
     assert {bool(re.search(word, p)) for p in said.stdout.split()} == {True}
     assert name in call("make", "test", "LAB=3-rafts").stderr
+
+
+@pytest.mark.parametrize(
+    "command, chosen",
+    (
+        ("make choice", "2"),
+        ("make choice LAB=1", "1"),
+        ("make choice LAB=2-open", "2-open"),
+        ("LAB=2-open make choice", "2-open"),
+    ),
+)
+def test_a_typed_lab_wins_over_the_directory(tmp_path, command, chosen):
+    workbench.copy(TOP, str(tmp_path), ["grading/make", "lab2-pbservice"])
+    (tmp_path / "Makefile").write_text("choice:; @echo $(LAB)\n")
+    done = run("sh", "-c", f"unset LAB; {command}", cwd=tmp_path / "lab2-pbservice")
+    assert done.stdout == f"{chosen}\n", done.stderr
 
 
 @pytest.mark.parametrize(
