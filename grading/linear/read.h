@@ -65,11 +65,10 @@ struct linear_reading {
     bool growing; // the bytes may stop in the middle of an event or a list
     struct linear_events *events; // out, unless NULL; needs `threads` 1
     size_t skipped;               // out: lines that were skipped
-    size_t nils;       // out: reads of nil that say nothing, as is usual in the
-                       // format
-    size_t refusals;   // out: failures of a cas that are assumed to have run
-    size_t open_calls; // out: calls without a return; needs `threads` 1
-    bool unended;      // out: the last line has no end, and may be cut off
+    size_t nils;     // out: reads of nil that say nothing, as is usual in the
+                     // format
+    size_t refusals; // out: failures of a cas that are assumed to have run
+    bool unended;    // out: the last line has no end, and may be cut off
     struct linear_spelling keys;   // private
     struct linear_spelling values; // private
     struct linear_places *places;  // private

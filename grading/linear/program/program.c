@@ -371,9 +371,6 @@ static const struct program_option options[] = {
     {"window", "N",
      "about N lines are read before old ones are forgotten; 20000",
      FIELD(window), UINT32_MAX},
-    {"idle-ms", "N",
-     "a file has ended if it has no writer and has not grown for so long; 2000",
-     FIELD(idle_ms), UINT32_MAX},
     {"html", "FILE",
      "also write a picture; of a linearizable history, an order that fits",
      FIELD(html), 0},
@@ -405,7 +402,7 @@ static const struct program_command commands[] = {
      READING LIMITS " html width ", "", "FILE", command_explain},
     {"watch",
      "Checks a history while it is written, up to the first violation.",
-     READING LIMITS " window idle-ms ", "", "FILE", command_watch},
+     READING LIMITS " window ", "", "PIPE", command_watch},
     {"shrink", "Prints a small part of a history that is wrong by itself.",
      READING LIMITS, "", "FILE", command_shrink},
     {"convert",
@@ -429,8 +426,8 @@ static void help(const struct program_command *command)
             "it. `linear gen` prints an example, and the\ncourse's page "
             "reference/linear.md has all formats and types.\n");
     if (command->run == command_watch)
-        printf("\nThe verdict is unknown if the file may grow again. A pipe "
-               "has a certain end.\n");
+        printf("\nPIPE is a named pipe, or - for a pipe on standard input. For "
+               "a file, use\n`linear check`.\n");
     if (command->run != command_convert && command->run != command_gen)
         printf(
             "\nExit status: 0 linearizable, 1 not, 3 unknown (a limit was "
@@ -444,7 +441,6 @@ static const struct linear_arguments defaults = {.ops = 1000,
                                                  .unknown = "10",
                                                  .seed = 1,
                                                  .window = 20000,
-                                                 .idle_ms = 2000,
                                                  .width = 80};
 
 static const struct program linear = {

@@ -28,7 +28,6 @@ struct linear_arguments {
     uint64_t max_configs;
     uint64_t width;
     uint64_t window; // lines
-    uint64_t idle_ms;
     // of gen
     uint64_t ops;
     uint64_t keys;

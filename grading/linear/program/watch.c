@@ -90,27 +90,6 @@ static void restart(struct watch *w, const struct judged *whole)
     w->source.offset = 0;
 }
 
-// Returns why a history that has stopped growing may continue, or NULL.
-static const char *doubt_of_end(const struct source *s, size_t open_calls)
-{
-    if (s->writer == WRITER_REOPENS)
-        return "the file grew while no process kept it open, so it may grow "
-               "again; run `linear check` when the test has ended";
-    if (s->writer == WRITER_UNSEEN && open_calls > 0)
-        return "a call has not returned, so the file may grow again; run "
-               "`linear check` when the test has ended";
-    return NULL;
-}
-
-// Only a violation that no later line can explain survives a doubtful end.
-static int tell_whole(const struct watch *w, struct judged *j)
-{
-    bool is_final = judged_is_final(j) && !w->window.unordered;
-    if (!is_final && j->doubt == NULL)
-        j->doubt = doubt_of_end(&w->source, j->how.open_calls);
-    return judged_tell(stdout, w->source.name, j);
-}
-
 // Runs `check` on the history so far; GOES_ON if later lines could change that.
 static int check_whole(struct watch *w)
 {
@@ -118,8 +97,6 @@ static int check_whole(struct watch *w)
     const char *name = w->source.name;
     int status = GOES_ON;
     j.how.growing = !w->source.ended;
-    if (w->source.writer == WRITER_UNSEEN)
-        j.how.threads = 1; // for open_calls
     linear_history_init(&j.h);
     char *bad = linear_read_fd(w->source.file, name, &j.how, &j.h);
     if (bad == NULL)
@@ -129,7 +106,7 @@ static int check_whole(struct watch *w)
     if (bad != NULL)
         status = linear_complain(bad);
     else if (w->source.ended || judged_is_final(&j))
-        status = tell_whole(w, &j);
+        status = judged_tell(stdout, name, &j);
     else
         restart(w, &j);
     judged_release(&j);
@@ -152,9 +129,8 @@ static int watch_once(struct watch *w)
         return linear_complain(xstrdup(s->error));
     if (w->window.doubt != NULL)
         return source_is_whole(s) ? check_whole(w) : tell_unknown(w);
-    const char *doubt = doubt_of_end(s, w->window.how.open_calls);
-    judged_print_line(stdout, s->name, LINEAR_YES, doubt, &w->window.counts);
-    return doubt == NULL ? JUDGED_RIGHT : JUDGED_UNKNOWN;
+    judged_print_line(stdout, s->name, LINEAR_YES, NULL, &w->window.counts);
+    return JUDGED_RIGHT;
 }
 
 int linear_watch(const struct linear_arguments *a, const char *path)
@@ -167,8 +143,7 @@ int linear_watch(const struct linear_arguments *a, const char *path)
         return linear_complain(bad);
     // Each check frees large arrays, which would fragment the heap.
     mallopt(M_MMAP_THRESHOLD, LARGE);
-    source_init(&w.source, path, key_options(&w.options).max_mem / MEMORY,
-                (int64_t)a->idle_ms);
+    source_init(&w.source, path, key_options(&w.options).max_mem / MEMORY);
     window_init(&w.window, w.how, w.options, a->window);
     int status;
     while ((status = watch_once(&w)) == GOES_ON) // ends: after RESTARTS_MAX

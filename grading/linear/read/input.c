@@ -167,7 +167,6 @@ bool input_may_go_on(const struct input *in, const unsigned char *at)
 
 bool input_sort(struct input *in, struct pairing *p)
 {
-    in->how->open_calls = pairing_count_open(p);
     const char *why = pairing_sort(p);
     return why == NULL || input_wrong(in, p->unordered, "%s", why);
 }

@@ -28,14 +28,6 @@ size_t pairing_open(const struct pairing *p, uint32_t client)
     return client < p->room ? p->open[client] : PAIR_NONE;
 }
 
-size_t pairing_count_open(const struct pairing *p)
-{
-    size_t count = 0;
-    for (size_t client = 0; client < p->room; client++)
-        count += p->open[client] != PAIR_NONE;
-    return count;
-}
-
 void pairing_set_open(struct pairing *p, uint32_t client, size_t op)
 {
     if (client >= p->room) {

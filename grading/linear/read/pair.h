@@ -29,8 +29,6 @@ void pairing_release(struct pairing *p);
 
 // The operation that the client has open.
 size_t pairing_open(const struct pairing *p, uint32_t client);
-// The number of clients that have one open.
-size_t pairing_count_open(const struct pairing *p);
 // It has this one open, which was called in another part of the file.
 void pairing_set_open(struct pairing *p, uint32_t client, size_t op);
 // Adds one for a client that has none open; MAYBE until it returns. `time` is

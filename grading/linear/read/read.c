@@ -64,7 +64,7 @@ static char *read_once(const char *name, struct slice bytes,
     if (bytes.data == NULL) // of size 0; readers add to it
         in.bytes = slice_text("");
     h->model = how->model;
-    how->skipped = how->nils = how->refusals = how->open_calls = 0;
+    how->skipped = how->nils = how->refusals = 0;
     how->unended = false;
     if (how->events != NULL)
         how->events->count = 0;

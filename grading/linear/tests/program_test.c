@@ -131,7 +131,6 @@ START_TEST(a_failed_cas_need_not_have_run)
     expect("check FILE", 0, "linearizable (1 operation, 1 key; failed: 1)");
     write_file(FAILED_CAS(""));
     expect("check FILE", 3, "the log does not say that they ran");
-    expect("watch --idle-ms 1 FILE", 3, "the log does not say that they ran");
     expect_of(FAILED_CAS("") LOG "0 :invoke :read nil\n" LOG "0 :ok :read 2\n",
               "check FILE", 1, "NOT linearizable");
     unlink(path);

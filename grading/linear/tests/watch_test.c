@@ -1,4 +1,4 @@
-// `watch` must agree with `check`, follow growing files, and bound its memory.
+// `watch` must agree with `check`, wait for the end, and bound its memory.
 //
 // LINEAR_HISTORIES is the number of histories (`make linear-random`: 100,000).
 #include <fcntl.h>
@@ -13,7 +13,6 @@
 #include "grading/linear/program/program.h"
 #include "grading/linear/tests/command.h"
 #include "grading/linear/tests/served.h"
-#include "grading/linear/watch/source.h"
 #include "grading/linear/watch/window.h"
 
 enum {
@@ -21,7 +20,6 @@ enum {
     LONG = 4000, // operations
 };
 
-#define WATCH "watch --idle-ms 1 "
 #define WRITE(v) "[1 :invoke :write " #v "]\n[1 :ok :write " #v "]\n"
 #define READ(v) "[2 :invoke :read nil]\n[2 :ok :read " #v "]\n"
 
@@ -100,7 +98,6 @@ static bool stops_at(const struct sample *s, size_t size)
     return stops;
 }
 
-// Unlike a file, a pipe has a certain end, even if calls are open.
 static void pipe_to_stdin(const struct sample *s)
 {
     int ends[2];
@@ -196,7 +193,24 @@ START_TEST(every_type_is_forgotten)
 }
 END_TEST
 
-// --- Long files --------------------------------------------------------------
+// --- Long histories ----------------------------------------------------------
+
+// Pipes the file into `watch`, which gets these options.
+static void expect_piped(const char *options, int status, const char *says)
+{
+    char *cat = xasprintf("exec cat '%s'", path);
+    char *call = xasprintf("watch %s -", options);
+    int before = dup(STDIN_FILENO);
+    FILE *in = popen(cat, "r");
+    ck_assert_ptr_nonnull(in);
+    dup2(fileno(in), STDIN_FILENO);
+    expect(call, status, says);
+    dup2(before, STDIN_FILENO); // or `cat` might wait for this reader
+    close(before);
+    pclose(in);
+    free(call);
+    free(cat);
+}
 
 // Writes `head`, 400 kB of cas operations on one register, and `tail`. That is
 // too large to check as a whole with --max-mem 1.
@@ -212,25 +226,25 @@ static void write_long(const char *head, const char *tail)
     fclose(out);
 }
 
-#define BOUNDED WATCH "--window 100 --max-mem 1 "
+#define BOUNDED "--window 100 --max-mem 1"
 
 START_TEST(long_histories_need_little_memory)
 {
     setup("");
     write_long("[", "]");
-    expect(BOUNDED "FILE", 0, ": linearizable (7901 operations, 1 key)");
+    expect_piped(BOUNDED, 0, ": linearizable (7901 operations, 1 key)");
     write_long("[3 :invoke :read nil][4 :invoke :write 1]" READ(1), "");
-    expect(BOUNDED "FILE", 3, "test has ended (7904 operations, 1 key)");
+    expect_piped(BOUNDED, 0, ": linearizable (7904 operations, 1 key)");
     write_long("", READ(100));
-    expect(BOUNDED "FILE", 3, "unknown: the latest operations look wrong");
-    expect(BOUNDED "FILE", 3, "needs more than --max-mem");
+    expect_piped(BOUNDED, 3, "unknown: the latest operations look wrong");
+    expect_piped(BOUNDED, 3, "needs more than --max-mem");
     FILE *out = fopen(path, "w");
     ck_assert_ptr_nonnull(out);
     struct linear_arguments gen = {
         .ops = LONG, .keys = 2, .clients = 4, .unknown = "10", .seed = 1};
     ck_assert_ptr_null(linear_gen(&gen, out));
     fclose(out);
-    expect(BOUNDED "FILE", 0, ": linearizable (4000 operations, 2 keys)");
+    expect_piped(BOUNDED, 0, ": linearizable (4000 operations, 2 keys)");
 }
 END_TEST
 
@@ -238,144 +252,82 @@ START_TEST(a_doubt_lasts_to_the_end)
 {
     setup("");
     write_long(WRITE(1) READ(nil), "");
-    expect(WATCH "--window 100 FILE", 3, "if a read of nil says nothing");
+    expect_piped("--window 100", 3, "if a read of nil says nothing");
     write_long(WRITE(1) WRITE(2) WRITE(1) READ(1), "");
-    expect(BOUNDED "--engine blocks FILE", 3, "unknown");
+    expect_piped(BOUNDED " --engine blocks", 3, "unknown");
     write_long("[4 :invoke :write 1]" READ(1), "[4 :fail :write 1]");
-    expect(BOUNDED "FILE", 3, "a call returned after leaving the window");
-    expect_of("1 :invoke :write 1\nx\n1 :ok :write 1\n",
-              WATCH "--lenient yes FILE", 3, "skipped: 1 line");
+    expect_piped(BOUNDED, 3, "a call returned after leaving the window");
+    write_file("INFO jepsen.util - 0 :invoke :write 1\n"
+               "INFO jepsen.util - 0 :ok :write 1\n"
+               "INFO jepsen.util - 1 :invoke :cas [1 2]\n"
+               "INFO jepsen.util - 1 :fail :cas [1 2]\n");
+    expect_piped("", 3, "the log does not say that they ran");
+    write_file("1 :invoke :write 1\nx\n1 :ok :write 1\n");
+    expect_piped("--lenient yes", 3, "skipped: 1 line");
 }
 END_TEST
 
 START_TEST(bad_input_is_refused)
 {
     setup("");
-    expect(WATCH "FILE", 2, "no operations in it");
-    expect_of(WRITE(1) "x\n", WATCH "FILE", 2, ":3: neither a map nor");
-    expect_of("[" WRITE(1), WATCH "FILE", 2, "the list does not end");
-    expect(WATCH ".", 2, "Is a directory");
+    expect_piped("", 2, "no operations in it");
+    write_file(WRITE(1) "x\n");
+    expect_piped("", 2, ":3: neither a map nor");
+    write_file("[" WRITE(1));
+    expect_piped("", 2, "the list does not end");
+    expect("watch .", 2, "Is a directory");
     unlink(path);
-    expect(WATCH "FILE", 2, "No such file");
+    expect("watch FILE", 2, "No such file");
 }
 END_TEST
 
-// --- Files that are still being written --------------------------------------
+START_TEST(a_file_gets_no_verdict)
+{
+    setup(WRITE(1) READ(1));
+    expect("watch FILE", 2, "or from an earlier run");
+    ck_assert_ptr_nonnull(freopen(path, "r", stdin));
+    expect("watch -", 2, "or from an earlier run");
+}
+END_TEST
+
+// --- Histories that are still being written ----------------------------------
 
 struct writer {
     const char *first;
     int64_t pause_ms;
     const char *then;
-    bool stays; // it keeps the file open until `watch` has ended
+    bool stays; // it keeps the pipe open until `watch` has ended
 };
 
-static void expect_live(bool piped, struct writer w, int status,
-                        const char *says)
+static void expect_live(struct writer w, int status, const char *says)
 {
     int ends[2];
-    setup("");
     ck_assert_int_eq(pipe(ends), 0);
-    int fd = piped ? dup(ends[1]) : open(path, O_WRONLY | O_CLOEXEC);
-    close(ends[1]);
     pid_t child = fork();
     ck_assert_int_ge(child, 0);
     if (child == 0) {
-        dprintf(fd, "%s", w.first);
+        dprintf(ends[1], "%s", w.first);
         clock_sleep_ms(w.pause_ms);
-        dprintf(fd, "%s", w.then);
+        dprintf(ends[1], "%s", w.then);
         if (w.stays)
             pause();
         _exit(0);
     }
-    close(fd);
+    close(ends[1]);
     dup2(ends[0], STDIN_FILENO);
     close(ends[0]);
-    expect(piped ? WATCH "--window 1 -" : WATCH "--window 1 FILE", status,
-           says);
+    expect("watch --window 1 -", status, says);
     kill(child, SIGKILL);
     waitpid(child, NULL, 0);
 }
 
-START_TEST(a_growing_file_is_followed)
+START_TEST(a_pause_is_not_the_end)
 {
-    expect_live(false,
-                (struct writer){WRITE(1) "[1 :inv", 100,
+    expect_live((struct writer){WRITE(1) "[1 :inv", 100,
                                 "oke :read][1 :ok :read 1]", false},
                 0, ": linearizable (2 operations");
-    expect_live(false, (struct writer){WRITE(1) WRITE(2), 100, READ(1), true},
-                1, "  3. 2             5 - 6       Get = '1'");
-}
-END_TEST
-
-START_TEST(an_open_call_may_still_return)
-{
-    setup(WRITE(1) "[2 :invoke :read nil]\n");
-    expect(WATCH "FILE", 3, "unknown: a call has not returned");
-    expect_of(WRITE(1) READ(2) "[3 :invoke :read nil]\n", WATCH "FILE", 1,
-              "NOT linearizable");
-    // The times are out of order, so only the whole history is checked.
-    expect_of("{:process 1 :type :invoke :f :write :value 1 :time 5}\n"
-              "{:process 2 :type :invoke :f :read :time 1}\n"
-              "{:process 1 :type :ok :f :write :value 1 :time 6}\n",
-              WATCH "--window 1 FILE", 3, "unknown: a call has not returned");
-}
-END_TEST
-
-// Appends to a watched file, which is open all the time or only for that.
-static enum source_writer writer_after_append(bool is_held)
-{
-    struct source s;
-    struct buf bytes;
-    setup(WRITE(1));
-    buf_init(&bytes, SIZE_MAX / 2);
-    FILE *out = is_held ? fopen(path, "a") : NULL;
-    source_init(&s, path, SAID_MAX, INT32_MAX);
-    ck_assert(source_read(&s, &bytes, SAID_MAX, 0));
-    ck_assert(!source_read(&s, &bytes, SAID_MAX, 0));
-    if (!is_held)
-        out = fopen(path, "a");
-    ck_assert_ptr_nonnull(out);
-    fputs(READ(1), out);
-    fclose(out);
-    ck_assert(source_read(&s, &bytes, SAID_MAX, INT64_MAX));
-    source_release(&s);
-    buf_release(&bytes);
-    return s.writer;
-}
-
-START_TEST(a_writer_that_reopens_is_recognized)
-{
-    ck_assert_int_eq(writer_after_append(true), WRITER_HOLDS);
-    ck_assert_int_eq(writer_after_append(false), WRITER_REOPENS);
-}
-END_TEST
-
-// Changes the file after it has been read: in place, or by replacing it.
-static void expect_change(bool renewed, const char *text, const char *says)
-{
-    struct source s;
-    struct buf bytes;
-    setup(WRITE(1));
-    buf_init(&bytes, SIZE_MAX / 2);
-    source_init(&s, path, SAID_MAX, 1);
-    ck_assert(source_read(&s, &bytes, SAID_MAX, INT64_MAX));
-    if (renewed)
-        unlink(path);
-    write_file(text);
-    while (!s.ended) // ends: the file has no writer
-        source_read(&s, &bytes, SAID_MAX, INT64_MAX);
-    ck_assert_msg(s.error != NULL && strstr(s.error, says) != NULL,
-                  "the file was %s, but that is not reported", says);
-    source_release(&s);
-    buf_release(&bytes);
-}
-
-START_TEST(a_file_may_only_grow)
-{
-    expect_change(false, "", "truncated");
-    expect_change(false, WRITE(2), "overwritten");
-    expect_change(false, WRITE(2) READ(1), "overwritten");
-    expect_change(true, WRITE(2) READ(1), "replaced");
+    expect_live((struct writer){WRITE(1) WRITE(2), 100, READ(1), true}, 1,
+                "  3. 2             5 - 6       Get = '1'");
 }
 END_TEST
 
@@ -388,14 +340,14 @@ START_TEST(a_false_suspicion_does_not_end_the_watch)
     struct writer w = {"[3 :invoke :write 1][3 :info :write 1]" MANY(WRITE(2))
                            READ(1),
                        1200, READ(2), true};
-    expect_live(true, w, 1, "NOT linearizable (15 operations");
+    expect_live(w, 1, "NOT linearizable (15 operations");
 }
 END_TEST
 
 START_TEST(a_doubt_does_not_end_the_watch)
 {
     struct writer w = {WRITE(1) READ(nil), 1200, MANY(WRITE(2)), false};
-    expect_live(true, w, 3, "(--nil-read absent) (14 operations");
+    expect_live(w, 3, "(--nil-read absent) (14 operations");
 }
 END_TEST
 
@@ -403,7 +355,7 @@ START_TEST(transactions_may_be_empty)
 {
     setup(MANY("[1 :invoke :txn []][1 :ok :txn []]\n") //
           "[1 :invoke :txn [[:w 1 1]]][1 :ok :txn [[:w 1 1]]]\n");
-    expect(WATCH "--window 1 FILE", 0, "(13 transactions");
+    expect_piped("--window 1", 0, "(13 transactions");
 }
 END_TEST
 
@@ -419,14 +371,9 @@ int main(int argc, char **argv)
         {"linear", "an undecided history never passes later",
          a_doubt_lasts_to_the_end, 60},
         {"linear", "bad input is refused", bad_input_is_refused, 0},
-        {"linear", "a growing file is followed", a_growing_file_is_followed,
+        {"linear", "a file gets no verdict", a_file_gets_no_verdict, 0},
+        {"linear", "a writer's pause is not the end", a_pause_is_not_the_end,
          30},
-        {"linear", "a file with an open call does not pass",
-         an_open_call_may_still_return, 30},
-        {"linear", "a writer that reopens the file is recognized",
-         a_writer_that_reopens_is_recognized, 30},
-        {"linear", "a file that is replaced or overwritten does not pass",
-         a_file_may_only_grow, 30},
         {"linear", "a false suspicion does not end the watch",
          a_false_suspicion_does_not_end_the_watch, 30},
         {"linear", "an undecided history does not end the watch",

@@ -83,7 +83,7 @@ test_each_command_has_a_manual_page_with_the_options_of_its_help() {
         [ -s "$prefix/share/man/man1/${program##*/}.1" ] || return 1
     done
     for line in "sim --search" "trace --beside" "run-tests LAB_BIN" "mr --workers" \
-        "linear --idle-ms" "course-grade --upgrade"; do
+        "linear --window" "course-grade --upgrade"; do
         read -r program option <<<"$line"
         groff -man -Tascii -P-cbou "$prefix/share/man/man1/$program.1" >"$work/page" &&
             grep -E -e "^ +$option( |$)" "$work/page" || return 1
