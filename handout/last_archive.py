@@ -7,6 +7,7 @@ one has a directory of its own, such as lab1.5e0c94d7/, named after its contents
 import hashlib
 import tarfile
 import zlib
+from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
@@ -31,6 +32,12 @@ def read(archive: Path) -> Contents | None:
             return Contents(top, list(members), file.read()) if file else None
     except (FileNotFoundError, KeyError, tarfile.TarError, EOFError, zlib.error):
         return None
+
+
+def added(archive: Path, paths: Iterable[str]) -> set[str]:
+    """Returns those of a new handout's paths that the last archive lacks."""
+    last = read(archive)
+    return set(paths) - set(last.paths if last else ())
 
 
 def next_top(archive: Path, manifest: bytes, is_recorded: bool = False) -> str:

@@ -8,6 +8,7 @@
                            edition_labs.py and course_sources.py
     scheme.py, weights.py  the points of tests, and the weights of deadlines
     publish.py             handouts and autograders, with term_def.py and products.py
+    open_designs.py        holds back a handout that reveals an open variant's design
     own_texts.py           the instructor's notes and pages, with handout_files.py
     known_solutions.py     earlier and public solutions, for the export `similar`
     correction.py          grading again with changed tests, with upgrade.py
