@@ -11,14 +11,12 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from handout import outline
+from handout import c_text, outline
 
 PAGE = "api.md"  # beside the assignment, in handouts only
 INCLUDED = re.compile(r'(?m)^\s*(?:#\s*include|import)\s+"([^"]+)"')
-NOT_CODE = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"')
-FUNCTION = re.compile(  # a declaration or a definition, or a macro
-    r"(?m)^(?!typedef|_Static)(?:#define |\w[^;{}()#=]*?)\b(\w+)"
-    r"\((?:[^()]|\([^()]*\))*\)"
+FUNCTION = re.compile(  # or a macro
+    rf"(?m)(?:^#define |{c_text.BEFORE_NAME})(\w+){c_text.PARENTHESES}"
 )
 C_BLOCK = re.compile(r"(?ms)^```c$(.*?)^```$")
 CODE = r"[A-Z]\d+"  # of a header's rule
@@ -26,12 +24,13 @@ CITED_CODES = re.compile(rf"(?:\s*//)? \({CODE}(?:(?:,| and| to) {CODE})*\)")
 NAMED_FILE = re.compile(r"`([\w./-]+\.(?:h|proto))`")
 NAMED_DECLARATION = re.compile(r"`((?:struct |enum )?\w+)`(?: \(fields? ([^)]*)\))?")
 FIELD = re.compile(  # with the comments above it and beside it
-    r"(?m)^\n?(?:    //.*\n)*    \w[^;]*;.*\n(?: {5,}//.*\n)*"
+    r"(?m)^\n?(?:    //.*\n)*    [\w[][^;]*;.*\n(?: {5,}//.*\n)*"
 )
 FIELD_NAME = re.compile(r"\(\*(\w+)\)\(|(\w+)(?:\[\w+\]| = \d+)?[,;]")
-TYPE = re.compile(r"(?m)^((?:struct|enum) \w+) \{")
+TYPE = re.compile(r"(?m)^((?:struct|enum) \w+)(?: : [\w ]+)? \{")
 PROTO_TYPE = re.compile(r"(?m)^(?:message|enum|service) (\w+) \{")
 CONSTANT = re.compile(r"(?m)^    ([A-Z][A-Z0-9_]+)\b")
+TYPED_CONSTANT = re.compile(r"(?m)^(?:static )?constexpr [^=]*?(\w+)(?:\[\w*\])* =")
 PACKAGE = re.compile(r"(?m)^package (\w+);")
 HOW_TO_READ = (
     "In C, a message `Ask` of the package `pb` is `Pb__Ask`, and starts as "
@@ -58,12 +57,14 @@ def included(source: str) -> list[str]:
     return [name.replace(".pb-c.h", ".proto") for name in INCLUDED.findall(source)]
 
 
+def code_of(text: str) -> str:
+    """Leaves out comments, literals and attributes."""
+    return c_text.ATTRIBUTE.sub("", c_text.NOT_CODE.sub("", text))
+
+
 def functions(source: bytes) -> dict[str, str]:
     """The name and the signature of each function in a C file."""
-    return {
-        match[1]: match[0]
-        for match in FUNCTION.finditer(NOT_CODE.sub("", source.decode()))
-    }
+    return {match[1]: match[0] for match in FUNCTION.finditer(code_of(source.decode()))}
 
 
 def named_headers(path: str, files: Mapping[str, bytes]) -> list[str]:
@@ -143,16 +144,17 @@ def split_header(header: str, text: str) -> Iterator[Declaration]:
             lines = []
         if line or depth > 0:
             lines.append(line)
-        code = NOT_CODE.sub("", line)
+        code = code_of(line)
         depth += code.count("{") - code.count("}")
 
 
 def declared_names(declaration: Declaration) -> list[str]:
     """The names by which a step can ask for a declaration."""
-    code = NOT_CODE.sub("", declaration.text)
+    code = code_of(declaration.text)
     if declaration.header.endswith(".proto"):
         return PROTO_TYPE.findall(code)
-    return [*functions(code.encode()), *TYPE.findall(code), *CONSTANT.findall(code)]
+    constants = [*CONSTANT.findall(code), *TYPED_CONSTANT.findall(code)]
+    return [*functions(code.encode()), *TYPE.findall(code), *constants]
 
 
 def index(headers: list[str], files: Mapping[str, bytes]) -> dict[str, Declaration]:
@@ -166,7 +168,7 @@ def index(headers: list[str], files: Mapping[str, bytes]) -> dict[str, Declarati
 
 
 def field_name(field: str) -> str:
-    match = FIELD_NAME.search(NOT_CODE.sub("", field))
+    match = FIELD_NAME.search(code_of(field))
     if match is None:
         return ""
     return match[1] or match[2]
@@ -254,7 +256,7 @@ def unlisted(
 ) -> dict[str, list[str]]:
     """The functions that `solution` calls and no `known` file has, by the
     headers among `files` that declare them."""
-    called = set(re.findall(r"(?<![\w.>])(\w+)\(", NOT_CODE.sub("", solution)))
+    called = set(re.findall(r"(?<![\w.>])(\w+)\(", code_of(solution)))
     called -= {name for path in known for name in functions(files[path])}
     return {
         path: sorted(names)

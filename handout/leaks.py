@@ -26,6 +26,8 @@ import subprocess
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+from handout import c_text
+
 LINE_LONGER_THAN = 20
 STRING_LETTERS = 8
 ANSWERS = "grading/staff/answers/"
@@ -35,9 +37,6 @@ QUESTIONS = "grading/staff/questions/"
 # searched too.
 SHEET_MARK = " ".join(("oral check,", "do not publish"))
 
-TOKEN = re.compile(
-    r"""//(?:\\\n|[^\n])*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""",
-    re.DOTALL)
 NAME = re.compile(r"[A-Za-z_]\w*")
 FORMAT = re.compile(r"%[-0-9.*]*[a-z]+|\\.")
 INCLUDE = re.compile(r"(?m)^\s*(?:#\s*include|import)\b.*$")
@@ -54,20 +53,21 @@ ORAL = re.compile(r'(?ms)^(?:suppose|why) = """(.*?)"""')
 
 @functools.cache
 def without_comments(text):
-    return TOKEN.sub(
+    return c_text.NOT_CODE.sub(
         lambda m: " " if m.group().startswith("/") else m.group(), text)
 
 
 @functools.cache
 def names_in(text):
     """The identifiers of code, those in strings aside."""
-    bare = TOKEN.sub(" ", text)
+    bare = c_text.NOT_CODE.sub(" ", text)
     return set(NAME.findall(bare))
 
 
 @functools.cache
 def strings_in(text):
-    return {m.group()[1:-1] for m in TOKEN.finditer(INCLUDE.sub("", text))
+    return {m.group()[1:-1]
+            for m in c_text.NOT_CODE.finditer(INCLUDE.sub("", text))
             if m.group().startswith('"')}
 
 

@@ -21,6 +21,8 @@ import re
 import sys
 from typing import Any, Collection, Iterable, NamedTuple, Optional
 
+from handout import c_text
+
 SUFFIXES = (".c", ".h", ".proto")
 UNSOLVED_H = "common/runtime/unsolved.h"
 INCLUDE = f'#include "{UNSOLVED_H}"'
@@ -34,7 +36,6 @@ UNSOLVED = re.compile(
     r'(return )?(?:not_implemented|not_yet)\("([^"]*)"\)(?(1), \w+);')
 SAYS_SO = re.compile(r"\b(?:not_implemented|not_yet)\b")
 NOT_YET = re.compile(r'\bnot_yet\("([^"]*)"\)')
-FUNCTION = re.compile(r"(?:[A-Za-z]\w* .*?)?\b(\w+)\(")
 GUIDED = re.compile(rb"(?ms)^ *// STAFF BEGIN guided$.*?// STAFF END\n")
 QUOTED = re.compile(r'#include "([^"]+)"')
 
@@ -87,7 +88,7 @@ def check_stub(path: str, line: int, part: str, stub: str,
     if not SAYS_SO.search(stub):
         return
     match = UNSOLVED.fullmatch(stub)
-    functions = [m[1] for m in map(FUNCTION.match, before) if m]
+    functions = c_text.FUNCTION.findall("".join(before))
     wanted = f"{part} {functions[-1]}" if functions else part
     if match is None or match[2] != wanted:
         raise MarkError(path, line, "the stub does not say "

@@ -9,14 +9,16 @@
 # It knows no types. The macros leave alone whatever is not a struct or a union.
 #
 # Token i has the text token[i]. space[i] is what stands before it: blanks, directives,
-# and whole system headers. The marks are in before[i] and after[i]. An opening bracket
-# and its closing one are each other's partner[].
+# attributes, and whole system headers. The marks are in before[i] and after[i]. An
+# opening bracket and its closing one are each other's partner[].
 
 BEGIN {
     split("if while for switch return sizeof case default else do goto void", words)
     for (i in words) keyword[words[i]]
     literal = "\"([^\"\\\\]|\\\\.)*\"|'([^'\\\\]|\\\\.)*'"
-    long_token = "^([A-Za-z0-9_$]+|->|[=!<>]=|" literal ")"
+    number = "[0-9]('?[A-Za-z0-9_.])*"
+    long_token = "^([A-Za-z0-9_$]+|->|[=!<>]=|" number "|" literal ")"
+    takes_type = "^(typeof|typeof_unqual|alignof|alignas|static_assert|_BitInt|_Atomic|__typeof_*)$"
 }
 
 # --- Tokens ---
@@ -30,15 +32,37 @@ function add_token(text) {
     } else if (text ~ /^[])}]$/) {
         partner[count] = unclosed[depth]
         partner[unclosed[depth--]] = count
+        simplify(partner[count])
     }
+}
+
+# Removes the tokens from `first` on, and returns their text.
+function take_back(first,  text) {
+    for (; count >= first; count--) {
+        text = space[count] token[count] text
+        delete token[count]
+    }
+    return text
+}
+
+# The bracket at `open` has just been closed. An attribute becomes space, and typeof(...)
+# and the like become one name, so that the rules below take neither for a call.
+function simplify(open) {
+    if (token[open] == "[" && token[open + 1] == "[")
+        pending = take_back(open)
+    else if (token[open] == "(" && token[open - 1] ~ /^__attribute(__)?$/)
+        pending = take_back(open - 1)
+    else if (token[open] == "(" && token[open - 1] ~ takes_type)
+        token[open - 1] = token[open - 1] take_back(open)
 }
 
 # A line marker names the file of the next lines. The course's headers have relative paths.
 NR == 1 { source = $3 }
 /^# [0-9]+ "/ { is_system = $3 ~ /^"[\/<]/ && $3 != source }
 
-is_system || /^[ \t]*#/ {
+is_system || is_continued || /^[ \t]*#/ {
     pending = pending $0 "\n"
+    is_continued = /\\$/ # as the data of an #embed is
     next
 }
 
@@ -126,7 +150,7 @@ function is_call(open,  callee) {
         return 0
     if (token[callee] == "]")
         return 1
-    # Names such as __typeof__ are the compiler's. After another name, this is a prototype.
+    # Names such as _Generic are the compiler's. After another name, this is a prototype.
     return is_name(callee) && token[callee] !~ /^_[_A-Z]/ &&
         !is_name(callee - 1) && token[callee - 1] != "void"
 }
@@ -144,12 +168,15 @@ function mark_arguments(open,  first, end) {
 function begins_statement(i) {
     if (token[i - 1] == ")")
         return token[partner[i - 1] - 1] ~ /^(if|while|for)$/
+    if (token[i - 1] == "}") # after a name, it ends a type
+        return !is_name(partner[i - 1] - 1)
     return token[i - 1] ~ /^([;{}:]|else|do)$/
 }
 
 function text_of(first, last,  i, text) {
     for (i = first; i <= last; i++)
         text = text (space[i] != "" ? " " : "") token[i]
+    gsub(/\n(#[^\n]*)?/, " ", text) # a copy must not change the line numbers
     return text
 }
 
@@ -171,10 +198,6 @@ function mark_assignment(first,  last, end) {
 # Neither is the head of a `for` loop a place for statements.
 function mark_body(open,  i, head_until, marked_until, end) {
     for (i = open + 1; i < partner[open]; i++) {
-        if (token[i] ~ /^__attribute/) {
-            i = partner[i + 1]
-            continue
-        }
         if (token[i] == "for")
             head_until = partner[i + 1]
         if (is_call(i))

@@ -18,6 +18,7 @@ BEGIN {
     LINE_MAX = 2000 # parsing stops at a line or declaration this long
     CODE = "\\.(c|h|inc|def|proto)$"
     NAME = "[A-Za-z_][A-Za-z0-9_]*"
+    SEPARATOR = "(^|[^A-Za-z0-9_])[0-9][0-9A-Za-z.]*'[0-9A-Za-z]" # as in 1'000
     read_manifest()
     read_adopted()
 }
@@ -144,13 +145,13 @@ function sort_by_name(path,    top) {
         set(path, "new")
 }
 
-# Finds files that a solution #includes but that would not be graded.
+# Finds files that a solution #includes or #embeds but that would not be graded.
 function find_included(    i, path, line, part) {
     for (i = 1; i <= count; i++) {
         path = paths[i]
         if (!is_program_code(path) || index(path, home) != 1 || path !~ CODE) continue
         while ((getline line <path) > 0) {
-            if (line !~ /^[ \t]*#[ \t]*include/ || length(line) > LINE_MAX)
+            if (line !~ /^[ \t]*#[ \t]*(include|embed)/ || length(line) > LINE_MAX)
                 continue
             split(line, part, /["<>]/)
             note_included(part[2], path)
@@ -236,6 +237,8 @@ function read_names(path,    line, more, conditions, open) {
 # A line without its comments and literals.
 function code_of(line,    code, found) {
     gsub(/[\t\r]/, " ", line)
+    while (match(line, SEPARATOR)) # drop the quote, which opens no literal
+        line = substr(line, 1, RSTART + RLENGTH - 3) substr(line, RSTART + RLENGTH - 1)
     while (in_comment ? match(line, /\*\//) : \
         match(line, /\/\*|\/\/.*|"([^"\\]|\\.)*"|'([^'\\]|\\.)*'/)) {
         if (!in_comment) code = code substr(line, 1, RSTART - 1) " "
@@ -255,7 +258,7 @@ function read_code(line, is_proto,    mark) {
         else if (braces == 0) read_c(head, mark)
         braces += (mark == "{") - (mark == "}")
         # A declaration continues after the members of a struct.
-        if (is_proto || head ~ /\) *$/ || braces == 0 && mark != "}") head = ""
+        if (is_proto || head ~ /(\)|\]\]) *$/ || braces == 0 && mark != "}") head = ""
     }
     if (braces == 0 && line ~ /[^ ]/) head = head " " line
 }
@@ -269,14 +272,16 @@ function read_proto(text,    word) {
 
 # `text` is the code before `mark`, which is {, = or ;
 function read_c(text, mark,    defines, word, n, i) {
+    if (text ~ /__attribute|::/) text = "static " text # it may be weak
+    gsub(/\[\[[^][]*\]\]/, " ", text)
+    gsub(/(typeof|typeof_unqual|alignas|_BitInt) *\([^()]*\)/, " int ", text)
     defines = text ~ /\(/ ? mark == "{" && text ~ /\) *$/ : mark == "="
     if (text ~ /^[^(]*\( *\*/) return # the name is in parentheses
-    if (text ~ /__attribute/) text = "static " text # it may be weak
     sub(/[[(].*/, "", text)
     gsub(/\*/, " ", text)
     n = split(text, word, " ")
     for (i = 1; i <= n; i++) # an uppercase word may be a macro for static
-        if (word[i] ~ /^(static|inline|[A-Z0-9_]+)$/ ||
+        if (word[i] ~ /^(static|inline|constexpr|[A-Z0-9_]+)$/ ||
             word[i] in private && word[i - 1] != "struct" ||
             word[i] !~ ("^" NAME "$")) private[word[n]]
     if (defines && n > 1 && !(word[n] in private)) names[++name_count] = word[n]

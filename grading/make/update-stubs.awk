@@ -18,6 +18,8 @@ function is_stub(text) {
 
 # Returns the name of the function whose definition begins in this line, or "".
 function defined_in(text) {
+    gsub(/\[\[[^][]*\]\] */, "", text)
+    gsub(/(typeof|typeof_unqual|_BitInt)\([^()]*\)/, "int", text)
     if (text !~ /^[A-Za-z_]/ || text ~ /;/ || !match(text, /[A-Za-z_0-9]+\(/))
         return ""
     return substr(text, RSTART, RLENGTH - 1)

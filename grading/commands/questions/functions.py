@@ -8,13 +8,11 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
-# Matches comments, literals and preprocessor lines, whose braces do not count. It also
-# matches an unclosed comment or literal, so the search never reads a text twice.
+from handout import c_text
+
+# The braces in a preprocessor line do not count either.
 NOT_CODE = re.compile(
-    r"//(?:\\\n|[^\n])*|/\*.*?(?:\*/|\Z)"
-    r"""|"(?:\\.|[^"\\\n])*"?|'(?:\\.|[^'\\\n])*'?"""
-    r"|^[ \t]*#(?:\\\n|[^\n])*",
-    re.DOTALL | re.MULTILINE,
+    rf"{c_text.NOT_CODE.pattern}|^[ \t]*#(?:\\\n|[^\n])*", re.MULTILINE
 )
 NAME_BEFORE_PARENTHESIS = re.compile(r"\b([A-Za-z_]\w*)\s*\(")
 IDENTIFIER = re.compile(r"(?<!\.)(?<!->)\b[A-Za-z_]\w*")  # not a struct's field
@@ -30,6 +28,7 @@ class Function(NamedTuple):
     line: int  # where `text` begins in the file, counted from 1
     text: str  # the source code of the whole definition
     identifiers: tuple[str, ...]  # those in its body, in their order
+    is_static: bool
 
     @property
     def lines(self) -> list[str]:
@@ -38,11 +37,11 @@ class Function(NamedTuple):
     @property
     def words(self) -> set[str]:
         """Its identifiers, keywords and operators, without comments and literals."""
-        return set(TOKEN.findall(blank_non_code(self.text)))
+        return set(TOKEN.findall(c_text.blanked(self.text, NOT_CODE)))
 
     def is_visible_in(self, path: str) -> bool:
         """Returns whether code in the file `path` can call this function."""
-        is_private = self.path.endswith(".c") and self.text.startswith("static")
+        is_private = self.path.endswith(".c") and self.is_static
         return self.path == path or not is_private
 
 
@@ -52,12 +51,6 @@ class Block(NamedTuple):
     begin: int  # where the declaration before the block starts
     body: int  # the opening brace
     end: int  # just after the closing brace
-
-
-def blank_non_code(source: str) -> str:
-    """Replaces comments, literals and preprocessor lines with blanks. All offsets and
-    line numbers stay the same."""
-    return NOT_CODE.sub(lambda match: re.sub(r"[^\n]", " ", match[0]), source)
 
 
 def outer_blocks(code: str) -> Iterator[Block]:
@@ -95,9 +88,10 @@ def is_unindented_closer(code: str, body: int, brace: int) -> bool:
 def declared_name(head: str) -> str:
     """Returns the name of the function that `head`, the text before a block, declares.
     Returns "" if the block is not a function."""
+    head = c_text.SPECIFIER.sub(" ", head)
     if "=" in head or not head.rstrip().endswith(")"):
         return ""
-    # A name such as __attribute__ is not the function's.
+    # A name such as __typeof__ is not the function's.
     names = (
         name
         for name in NAME_BEFORE_PARENTHESIS.findall(head)
@@ -110,7 +104,7 @@ def defined_in(path: str, source: str) -> Iterator[Function]:
     """Yields the functions that a source file defines, in their order."""
     # Remove a byte order mark, and convert Windows and Mac line ends.
     source = re.sub(r"\r\n?", "\n", source.removeprefix("\ufeff"))
-    code = blank_non_code(source)
+    code = c_text.blanked(source, NOT_CODE)
     line, counted_to = 1, 0  # `line` is the line number at the offset `counted_to`
     for begin, body, end in outer_blocks(code):
         head = code[begin:body]
@@ -119,7 +113,8 @@ def defined_in(path: str, source: str) -> Iterator[Function]:
             line += code.count("\n", counted_to, start)
             counted_to = start
             identifiers = tuple(dict.fromkeys(IDENTIFIER.findall(code, body, end)))
-            yield Function(name, path, line, source[start:end], identifiers)
+            text = source[start:end]
+            yield Function(name, path, line, text, identifiers, c_text.is_static(head))
 
 
 class FunctionIndex:

@@ -179,6 +179,8 @@ def test_long_code_is_cut():
         "int f()\n{\nif (x) {\ny();\n}\nreturn 1;\n}",
         "\ufeffstatic __attribute__((unused)) int f()\r\n{\r\n return 1;\r\n}",
         "int g() { f(); }\nint f() { return 1;",
+        "[[gnu::aligned(8)]] typeof(int) f() [[unsequenced]] { return 1; }",
+        "int f() { if (x > 1'000) { y(1'0); } return 1; }",
     ],
 )
 def test_a_function_is_found_in_any_layout(source):
@@ -189,7 +191,7 @@ def test_a_function_is_found_in_any_layout(source):
 
 def test_helpers_are_shown_and_provided_code_is_not():
     source = "int a() { b(x->d, e); }\nint b() { a(); c(); }\nint c() {}\nint d() {}"
-    other = "int b() { d(); }\nstatic int e() {}"
+    other = "int b() { d(); }\n[[maybe_unused]] static int e() {}"
     program = functions.FunctionIndex({"a.c": source, "b.c": other})
     shown = program.with_helpers(program.find("a", ""), lambda f: f.name != "c")
     assert [(each.path, each.name) for each in shown] == [("a.c", "a"), ("a.c", "b")]

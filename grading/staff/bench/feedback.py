@@ -75,7 +75,7 @@ LOST_WAKE_UP = b"""
 
 def with_deadlock(files: Files, function: str) -> Files:
     """Has the function wait forever before it unlocks, or else at its start."""
-    definition = rb"(?ms)^\w[^\n;]*\b%b\([^{;]*\)\n\{(.*?)^\}" % function.encode()
+    definition = rb"(?ms)^[\w[][^\n;]*\b%b\([^{;]*\)\n\{(.*?)^\}" % function.encode()
     for path, text in files.items():
         body = re.search(definition, text)
         if body is None:

@@ -3,9 +3,11 @@ import functools
 import re
 from typing import NamedTuple
 
+from handout import c_text
+
 # Comments, literals, words, and operators as long as the compiler reads them.
 LEXEME = re.compile(
-    r"""//.*|/\*(?s:.*?)\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|\w+"""
+    rf"{c_text.NOT_CODE.pattern}|\w+"
     r"|->|\+\+|--|&&|\|\||(?:<<|>>|[-+*/%&|^<>=!])=|<<|>>|\S"
 )
 # These comments decide what a handout contains, so they count as code.

@@ -9,13 +9,14 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-NOT_CODE = re.compile(
-    r"""//.*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|^#.*""", re.MULTILINE
-)
+from handout import c_text
+
+NOT_CODE = re.compile(rf"{c_text.NOT_CODE.pattern}|^#.*", re.MULTILINE)
 # A call, an assignment or a jump; a declaration begins with two words.
 STATEMENT = re.compile(
     r"^ +((?:(?:break|continue|return);|(?!(?:if|for|while|switch|else|do|"
-    r"return|case)\b)[*(]*\w+(?:[(\[.]|->|\+\+|--| [-+|]?= |\))[^;]*;))",
+    r"return|case|static_assert|typeof|typeof_unqual|alignas|_BitInt)\b)"
+    r"[*(]*\w+(?:[(\[.]|->|\+\+|--| [-+|]?= |\))[^;]*;))",
     re.MULTILINE,
 )
 CONDITION = re.compile(r"\b(?:if|while) \(")
@@ -30,7 +31,6 @@ OTHER = {
     "+ 1": "+ 0",
     "- 1": "- 0",
 }
-FUNCTION = re.compile(r"^(?:\w.*?)?\b(\w+)\(", re.MULTILINE)
 SHOWN = 60  # characters of a line, in a name
 
 
@@ -69,7 +69,7 @@ def edits(text: str, code: str) -> Iterator[tuple[int, int, str, str]]:
 
 def mutations(text: str, given: str) -> Iterator[Mutation]:
     """Mutates the lines of `text` that are not in the skeleton `given`."""
-    code = NOT_CODE.sub(lambda found: " " * len(found[0]), text)
+    code = c_text.blanked(text, NOT_CODE)
     lines = text.split("\n")
     matcher = difflib.SequenceMatcher(None, lines, given.split("\n"), False)
     kept = {
@@ -80,7 +80,7 @@ def mutations(text: str, given: str) -> Iterator[Mutation]:
     seen: collections.Counter[str] = collections.Counter()
     for start, end, new, verb in sorted(edits(text, code)):
         line = text.count("\n", 0, start)
-        functions = FUNCTION.findall(code, 0, start)
+        functions = c_text.FUNCTION.findall(code, 0, start)
         if line in kept or not functions:
             continue
         shown = lines[line].partition(" // ")[0].strip()[:SHOWN].rstrip()

@@ -1,4 +1,5 @@
 """Tests that students get the judges of cores compiled, and can work with them."""
+import hashlib
 import re
 from pathlib import Path
 
@@ -8,8 +9,8 @@ from grading.grader.intake.lab_releases import named_lab
 from grading.grader.judging import trees
 from grading.staff.samples import solutions
 from grading.staff.tests.builders import run
-from grading.support import suites
-from handout import assignments, prebuilt, tree
+from grading.support import suites, workbench
+from handout import assignments, labs, prebuilt, tree
 
 JOB_RULES = "lab1-mapreduce/tests/job_rules.c"
 STATUS = "lab1-mapreduce/job_status.h"
@@ -97,3 +98,26 @@ def test_other_changes_to_headers_do_not_stop_it(top):
     replace(top / STATUS, "#endif", "struct mine {\n    int a;\n};\n#endif")
     replace(top / UNJUDGED, "enum {", "enum { MINE,")
     assert run("grading/make/same-types", cwd=top).returncode == 0
+
+
+@pytest.mark.parametrize(
+    "original, name",
+    [
+        ("enum e : uint8_t {\n    A = 1,\n};\n", "enum e"),
+        ("enum : long {\n    A = 1,\n};\n", "an enum"),
+        ("struct [[nodiscard]] s {\n    int a[1];\n};\n", "struct s"),
+        ("constexpr int A_MAX = 1;\n", "A_MAX"),
+    ],
+)
+def test_a_changed_declaration_of_c23_is_named(scratch, original, name):
+    digest = hashlib.sha256(original.encode()).hexdigest()
+    manifest = f"lab 1\njudged a.h\nlocked {digest} a.h\n"
+    originals = tree.tar_of({"a.h": original.encode()}, "lab1")
+    workbench.lay({"MANIFEST": manifest.encode(), tree.ORIGINALS: originals}, scratch)
+    script = f"{labs.TOP}/grading/make/same-types"
+
+    Path(scratch, "a.h").write_text(f"// Mine.\n{original}")
+    assert run(script, cwd=scratch).returncode == 0
+
+    Path(scratch, "a.h").write_text(original.replace("1", "2"))
+    assert f"changed {name} in a.h" in run(script, cwd=scratch).stderr

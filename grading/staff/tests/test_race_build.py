@@ -36,25 +36,54 @@ def test_an_earlier_labs_atomics_get_hooks(tmp_path):
     assert {"rsm", "acceptor"} <= hooked_files_of_lab3(tmp_path)
 
 
-def hooks_in(tmp_path, body):
+def compiled(tmp_path, body, head="void tick(void)"):
+    """Returns the object's hooks, and what the script has printed."""
     source, target = tmp_path / "node.c", tmp_path / "node.race.o"
     source.write_text(
-        "struct time { long ms; } now;\n"
-        "void show(struct time t);\n"
-        f"void tick(void) {{ now.ms++; {body} }}\n"
+        "struct time { long ms; } now, next(void);\n"
+        "void show(struct time t); int use(int, int); void end(int *);\n"
+        f"{head} {{ now.ms++;\n{body} }}\n"
     )
-    compiler = "gcc", "-I.", "-c", "-fsanitize=thread"
+    compiler = "gcc", "-std=c23", "-I.", "-c", "-fsanitize=thread", "-w"
     script = "grading/make/race-compile"
     done = run(script, str(source), str(target), BRANCH_HOOKS, *compiler)
-    assert (done.returncode, done.stderr) == (0, "")
+    assert done.returncode == 0, done.stderr
     assert sorted(tmp_path.iterdir()) == [source, target]
-    return subprocess.check_output(["nm", "-ju", target], text=True).split()
+    hooks = subprocess.check_output(["nm", "-ju", target], text=True).split()
+    return hooks, done.stderr
 
 
-def test_a_file_whose_marks_do_not_compile_keeps_its_other_hooks(tmp_path):
-    assert "__tsan_argument" in hooks_in(tmp_path, "show(now);")
+@pytest.mark.parametrize(
+    "code",
+    [
+        "",
+        "if (use(1'000, 1) > 10'000) return;",
+        "use(0xA'B, u8')'); use(u8\"(\"[0], 0b1'0);",
+        "int n = alignof(long); alignas(long) int m = use(n, alignof(int));",
+        "typeof(int) n = 1; typeof_unqual(const int) m = use(n, n);",
+        "typeof(int) local(struct time, int); unsigned _BitInt(7) other(int);",
+        "static_assert(true); constexpr struct time zero = {}; auto t = zero;",
+        "[[gnu::cleanup(end)]] int n = {}; int m [[gnu::aligned(alignof(int))]];",
+        "[[gnu::cleanup(end), maybe_unused]] int n;",
+        "again: struct time t = next(); { done: }",
+        "enum kind : char { A } kind = use(A, A);",
+        "static const char text[] = {\n#embed __FILE__\n};",
+    ],
+)
+def test_c23_keeps_the_marks(tmp_path, code):
+    hooks, printed = compiled(tmp_path, f"{code} show(now);")
+    assert ("__tsan_argument" in hooks, printed) == (True, "")
 
+
+def test_an_attribute_hides_no_function_and_no_assignment(tmp_path):
+    head = "void tick(void) [[gnu::nocf_check]]"
+    hooks, _ = compiled(tmp_path, "[[]] now = next();", head)
+    assert "__tsan_write_range" in hooks
+
+
+def test_a_file_whose_marks_do_not_compile_is_named_and_keeps_other_hooks(tmp_path):
     # A mark takes the address of its struct.
-    hooks = hooks_in(tmp_path, "register struct time t = now; show(t);")
+    hooks, printed = compiled(tmp_path, "register struct time t = now; show(t);")
+    assert printed.startswith(f"{tmp_path}/node.c:4: warning: the race check cannot")
     assert "__tsan_argument" not in hooks
     assert "__tsan_write8" in hooks

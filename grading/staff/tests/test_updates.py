@@ -87,7 +87,7 @@ NEW_STARTER = """#include "a.h"
 #include "b.h"
 
 // Decides.
-static bool decide(void)
+[[nodiscard]] static bool decide(void)
 {
     not_implemented("4b decide");
 }
