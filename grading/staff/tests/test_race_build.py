@@ -4,6 +4,7 @@ import subprocess
 import pytest
 
 from grading.staff.tests.builders import copy_tree, run
+from grading.support import compiler
 
 pytestmark = pytest.mark.slow
 
@@ -44,9 +45,9 @@ def compiled(tmp_path, body, head="void tick(void)"):
         "void show(struct time t); int use(int, int); void end(int *);\n"
         f"{head} {{ now.ms++;\n{body} }}\n"
     )
-    compiler = "gcc", "-std=c23", "-I.", "-c", "-fsanitize=thread", "-w"
+    gcc = compiler.path(), "-std=c23", "-I.", "-c", "-fsanitize=thread", "-w"
     script = "grading/make/race-compile"
-    done = run(script, str(source), str(target), BRANCH_HOOKS, *compiler)
+    done = run(script, str(source), str(target), BRANCH_HOOKS, *gcc)
     assert done.returncode == 0, done.stderr
     assert sorted(tmp_path.iterdir()) == [source, target]
     hooks = subprocess.check_output(["nm", "-ju", target], text=True).split()
