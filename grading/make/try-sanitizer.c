@@ -7,14 +7,6 @@
 #include <sanitizer/lsan_interface.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/resource.h>
-
-enum {
-    STATUS_SLOW = 3, // the script knows this number
-    // A leak check takes a few milliseconds. But on arm64, older sanitizers
-    // scan the whole address space, which takes a second or more.
-    SLOW_MS = 250,
-};
 
 static int try_heap(void)
 {
@@ -26,23 +18,7 @@ static int try_heap(void)
     return is_guarded ? 0 : 1;
 }
 
-// LeakSanitizer scans in a child process. That child's processor time does not
-// depend on how busy the machine is.
-static int try_leaks(void)
+int main(int argc, char **)
 {
-    if (__lsan_do_recoverable_leak_check() != 0)
-        return 1;
-    struct rusage scan;
-    getrusage(RUSAGE_CHILDREN, &scan);
-    long ms = scan.ru_utime.tv_sec * 1000 + scan.ru_utime.tv_usec / 1000;
-    if (ms < SLOW_MS)
-        return 0;
-    fprintf(stderr, "one check of an empty program took %ld ms\n", ms);
-    return STATUS_SLOW;
-}
-
-int main(int argc, char **argv)
-{
-    (void)argv;
-    return argc > 1 ? try_leaks() : try_heap();
+    return argc > 1 ? __lsan_do_recoverable_leak_check() != 0 : try_heap();
 }

@@ -16,7 +16,7 @@
 // obstacle. The text names the cause and the remedy.
 struct unchecked {
     char *memory;     // the sanitizer does not work here
-    char *leaks;      // its search for leaks fails, or is too slow
+    char *leaks;      // its search for leaks fails
     char *failed_job; // about the first job that gave no result
 };
 

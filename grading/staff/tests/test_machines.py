@@ -68,11 +68,10 @@ class Machine:
         self.link_with(f"-L{self.place}")
         (self.place / "dnf").touch(0o755)
 
-    def count_leak_checks(self, busy_us):
+    def count_leak_checks(self):
         """Returns the file that gets a line for each leak check."""
         log = self.place / "leak-checks"
-        options = "-c", f'-DLOG="{log}"', f"-DBUSY_US={busy_us}"
-        self.link_with(self.compile("slow_leak_check", *options))
+        self.link_with(self.compile("leak_counter", "-c", f'-DLOG="{log}"'))
         return log
 
     def make(self, *words):
@@ -138,7 +137,7 @@ def test_the_users_options_hide_no_leak(machine):
 
 def test_a_test_has_one_leak_check(machine):
     """A test of sequences runs them in further processes, which need none."""
-    log = machine.count_leak_checks(busy_us=0)
+    log = machine.count_leak_checks()
     status, said = machine.make("test", "LAB=2", "PART=2a", "T=any sequence")
     checks = log.read_text().count("check") - 1  # the first is make's trial
     assert status == 0 and f"\n{checks} passed, 0 failed" in said
@@ -177,14 +176,6 @@ def test_points_without_a_sanitizer_are_printed_but_not_final(machine):
     last = (machine.tree / "build/points.jsonl").read_text().splitlines()[-1]
     row = json.loads(last)
     assert row["got"] == row["of"] > 0 and row["final"] is False
-
-
-def test_a_slow_leak_check_runs_once_and_hides_no_overflow(machine):
-    log = machine.count_leak_checks(busy_us=300_000)
-    status, said = machine.make(*STEP)
-    assert status == 0 and "leaks, since LeakSanitizer is too slow here" in said
-    machine.expect_overflow_found(*STEP)
-    assert log.read_text() == "check\n"
 
 
 @pytest.mark.skipif(not shutil.which("strace"), reason="needs strace")
