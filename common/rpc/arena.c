@@ -68,10 +68,9 @@ static void *arena_alloc(void *data, size_t size)
 }
 
 // Single pieces are not given back: the whole arena is.
-static void arena_no_free(void *data, void *pointer)
+static void arena_no_free([[maybe_unused]] void *data,
+                          [[maybe_unused]] void *pointer)
 {
-    (void)data;
-    (void)pointer;
 }
 
 void arena_init(struct arena *a, size_t limit)

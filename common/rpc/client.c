@@ -514,9 +514,9 @@ size_t rpc_gather(struct node *n, const char *const *to, size_t count,
                   __builtin_return_address(0));
 }
 
-static bool take_answer(void *arg, size_t i, struct rpc_answer *answer)
+static bool take_answer(void *arg, [[maybe_unused]] size_t i,
+                        struct rpc_answer *answer)
 {
-    (void)i;
     struct rpc_answer *out = arg;
     *out = *answer;
     answer->reply = NULL;
@@ -534,9 +534,8 @@ enum rpc_outcome rpc_call(struct node *n, const char *to,
     return answer->outcome;
 }
 
-static void release_piece(void *unused, void *piece)
+static void release_piece(void *, void *piece)
 {
-    (void)unused;
     released_overwrite(piece, malloc_usable_size(piece));
     released_free(piece);
 }

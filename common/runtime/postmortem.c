@@ -112,9 +112,9 @@ void postmortem_watch(void)
 {
 }
 
-void postmortem_run_thread(void (*fn)(void *arg), void *arg, size_t size)
+void postmortem_run_thread(void (*fn)(void *arg), void *arg,
+                           [[maybe_unused]] size_t size)
 {
-    (void)size;
     fn(arg);
 }
 #else
@@ -176,15 +176,13 @@ static bool undo_call(mcontext_t *m)
     return true;
 }
 #else
-static uintptr_t program_counter(const mcontext_t *m)
+static uintptr_t program_counter([[maybe_unused]] const mcontext_t *m)
 {
-    (void)m;
     return UINTPTR_MAX;
 }
 
-static bool undo_call(mcontext_t *m)
+static bool undo_call([[maybe_unused]] mcontext_t *m)
 {
-    (void)m;
     return false;
 }
 #endif

@@ -19,15 +19,13 @@ void recent_enter(void *function,
 void recent_exit(void *function,
                  void *caller) __asm__("__cyg_profile_func_exit");
 
-void recent_enter(void *function, void *caller)
+void recent_enter([[maybe_unused]] void *function,
+                  [[maybe_unused]] void *caller)
 {
-    (void)function;
-    (void)caller;
 }
 
-void recent_exit(void *function, void *caller)
+void recent_exit(void *function, [[maybe_unused]] void *caller)
 {
-    (void)caller;
     if (recent_is_paused || function == recent_function(0))
         return;
     unsigned next = last + 1;

@@ -93,9 +93,8 @@ int cluster_main(int argc, char **argv, const char *suite,
 }
 
 // An undefined function is at address 0. Leaves no core file.
-static void give_up(int number)
+static void give_up([[maybe_unused]] int number)
 {
-    (void)number;
     _exit(1);
 }
 

@@ -74,11 +74,11 @@ static void step(void *agreement)
 }
 
 // Catching up counts too: the peer that was furthest may have failed.
-static uint64_t count_learned(void *agreement, const char *client)
+static uint64_t count_learned(void *agreement,
+                              [[maybe_unused]] const char *client)
 {
     const struct agreement *a = agreement;
     int64_t learned = 0;
-    (void)client;
     for (unsigned peer = 0; peer < a->peers; peer++)
         learned += a->needs[peer];
     return (uint64_t)learned;

@@ -119,11 +119,10 @@ static bool serves_its_shards(const struct operated *o, char group,
     return served == shards_at(o, group);
 }
 
-static bool has_no_frozen_shard(const struct operated *o, char group,
+static bool has_no_frozen_shard(const struct operated *,
+                                [[maybe_unused]] char group,
                                 const Shard__ShardsStatusReply *r)
 {
-    (void)o;
-    (void)group;
     return r->frozen == 0;
 }
 
@@ -300,9 +299,9 @@ void operated_run(struct operated *o, struct shard_clients clients)
 
 // --- Clients of the key/value service --------------------------------------
 
-static void start_users(struct cluster *c, const char *names, int process)
+static void start_users(struct cluster *c, const char *names,
+                        [[maybe_unused]] int process)
 {
-    (void)process;
     start_clerks(c, names);
 }
 

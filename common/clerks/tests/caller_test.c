@@ -44,10 +44,9 @@ struct world {
 };
 
 static Kv__Answer *serve(void *world, const Kv__Operation *op,
-                         int64_t deadline_ms)
+                         [[maybe_unused]] int64_t deadline_ms)
 {
     struct world *w = world;
-    (void)deadline_ms;
     mutex_lock(&w->lock);
     while (w->waits)
         cond_wait(&w->changed, &w->lock, CLOCK_NEVER);
@@ -214,11 +213,9 @@ START_TEST(a_session_that_was_used_is_closed)
 END_TEST
 
 // Answers with what came, as an Answer's value; a Put is not answered.
-static bool echo_packed(void *world, struct slice operation,
-                        int64_t deadline_ms, struct buf *reply)
+static bool echo_packed([[maybe_unused]] void *world, struct slice operation,
+                        [[maybe_unused]] int64_t deadline_ms, struct buf *reply)
 {
-    (void)world;
-    (void)deadline_ms;
     Kv__Operation *op =
         kv__operation__unpack(NULL, operation.size, operation.data);
     ck_assert_ptr_nonnull(op);

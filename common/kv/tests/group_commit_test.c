@@ -51,10 +51,10 @@ static bool apply(void *state, struct slice operation, struct buf *reply)
     return true;
 }
 
-static void commit(void *owner, struct slice batch, int64_t deadline_ms)
+static void commit(void *owner, struct slice batch,
+                   [[maybe_unused]] int64_t deadline_ms)
 {
     struct owner *o = owner;
-    (void)deadline_ms;
     mutex_assert_held(&o->lock);
     o->other_batch = !slice_equal(buf_slice(&o->last), batch);
     buf_clear(&o->last);
@@ -296,10 +296,10 @@ enum {
     CALL_MS = 2, // duration of a commit, and of a client's pause
 };
 
-static void commit_slowly(void *owner, struct slice batch, int64_t deadline_ms)
+static void commit_slowly(void *owner, struct slice batch,
+                          [[maybe_unused]] int64_t deadline_ms)
 {
     struct owner *o = owner;
-    (void)deadline_ms;
     mutex_unlock(&o->lock);
     clock_sleep_ms(CALL_MS);
     mutex_lock(&o->lock);

@@ -320,9 +320,9 @@ struct group {
     size_t ok;
 };
 
-static bool count_ok(void *arg, size_t i, struct rpc_answer *answer)
+static bool count_ok(void *arg, [[maybe_unused]] size_t i,
+                     struct rpc_answer *answer)
 {
-    (void)i;
     struct group *g = arg;
     g->ok += answer->outcome == RPC_OK;
     return true;

@@ -71,10 +71,9 @@ static void echo_nap(Echo_Service *service, const NapRequest *request,
     reply(&answer, call);
 }
 
-static void echo_hold(Echo_Service *service, const Nothing *request,
+static void echo_hold(Echo_Service *service, const Nothing *,
                       Nothing_Closure reply, void *call)
 {
-    (void)request;
     struct echo *e = (struct echo *)service;
     mutex_lock(&e->lock);
     e->holding++;
@@ -90,11 +89,9 @@ static void echo_hold(Echo_Service *service, const Nothing *request,
         reply(&answer, call);
 }
 
-static void echo_keep(Echo_Service *service, const Nothing *request,
-                      Nothing_Closure reply, void *call)
+static void echo_keep(Echo_Service *service, const Nothing *, Nothing_Closure,
+                      void *call)
 {
-    (void)request;
-    (void)reply;
     struct echo *e = (struct echo *)service;
     rpc_call_keep(call);
     mutex_lock(&e->lock);
@@ -119,10 +116,9 @@ static void end_kept(struct echo *e, bool answered)
     }
 }
 
-static void echo_release(Echo_Service *service, const Nothing *request,
+static void echo_release(Echo_Service *service, const Nothing *,
                          Nothing_Closure reply, void *call)
 {
-    (void)request;
     struct echo *e = (struct echo *)service;
     mutex_lock(&e->lock);
     e->releases++;
@@ -134,10 +130,9 @@ static void echo_release(Echo_Service *service, const Nothing *request,
     reply(&answer, call);
 }
 
-static void echo_count(Echo_Service *service, const Nothing *request,
+static void echo_count(Echo_Service *service, const Nothing *,
                        CountReply_Closure reply, void *call)
 {
-    (void)request;
     struct echo *e = (struct echo *)service;
     CountReply answer = COUNT_REPLY__INIT;
     mutex_lock(&e->lock);
@@ -180,10 +175,9 @@ static void echo_chain(Echo_Service *service, const ChainRequest *request,
     rpc_answer_release(&got);
 }
 
-static void echo_big(Echo_Service *service, const BigRequest *request,
+static void echo_big(Echo_Service *, const BigRequest *request,
                      BigReply_Closure reply, void *call)
 {
-    (void)service;
     BigReply answer = BIG_REPLY__INIT;
     answer.data.len = request->size;
     answer.data.data = xcalloc(1, request->size);
@@ -191,29 +185,20 @@ static void echo_big(Echo_Service *service, const BigRequest *request,
     free(answer.data.data);
 }
 
-static void echo_die(Echo_Service *service, const Nothing *request,
-                     Nothing_Closure reply, void *call)
+static void echo_die(Echo_Service *, const Nothing *, Nothing_Closure,
+                     [[maybe_unused]] void *call)
 {
-    (void)service;
-    (void)request;
-    (void)reply;
-    (void)call;
     process_die();
 }
 
-static void echo_silent(Echo_Service *service, const Nothing *request,
-                        Nothing_Closure reply, void *call)
+static void echo_silent(Echo_Service *, const Nothing *, Nothing_Closure,
+                        [[maybe_unused]] void *call)
 {
-    (void)service;
-    (void)request;
-    (void)reply;
-    (void)call;
 }
 
-static void echo_stop(Echo_Service *service, const Nothing *request,
+static void echo_stop(Echo_Service *service, const Nothing *,
                       Nothing_Closure reply, void *call)
 {
-    (void)request;
     struct echo *e = (struct echo *)service;
     mutex_lock(&e->lock);
     e->stopping = true;

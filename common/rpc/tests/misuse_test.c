@@ -190,12 +190,9 @@ END_TEST
 
 // --- Calls -----------------------------------------------------------------
 
-static void desk_ask(Misuse__Desk_Service *service,
-                     const Misuse__Entry *request, Misuse__Leaf_Closure reply,
-                     void *call)
+static void desk_ask(Misuse__Desk_Service *, const Misuse__Entry *,
+                     Misuse__Leaf_Closure reply, void *call)
 {
-    (void)service;
-    (void)request;
     ask.handle(reply, call);
 }
 
@@ -255,9 +252,9 @@ static void reply_twice(Misuse__Leaf_Closure reply, void *call)
     reply(&leaf, call);
 }
 
-static void reply_to_another_pointer(Misuse__Leaf_Closure reply, void *call)
+static void reply_to_another_pointer(Misuse__Leaf_Closure reply,
+                                     [[maybe_unused]] void *call)
 {
-    (void)call;
     reply(&leaf, &list);
 }
 

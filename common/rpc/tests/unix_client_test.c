@@ -220,9 +220,9 @@ struct votes {
     int unknown;
 };
 
-static bool count_vote(void *arg, size_t i, struct rpc_answer *answer)
+static bool count_vote(void *arg, [[maybe_unused]] size_t i,
+                       struct rpc_answer *answer)
 {
-    (void)i;
     struct votes *v = arg;
     v->ok += answer->outcome == RPC_OK;
     v->unknown += answer->outcome == RPC_UNKNOWN;

@@ -20,9 +20,9 @@ enum {
     SLACK = 32 << 10, // bytes that malloc keeps for later, at most
 };
 
-static bool stop_at_two(void *arg, size_t i, struct rpc_answer *answer)
+static bool stop_at_two(void *arg, [[maybe_unused]] size_t i,
+                        struct rpc_answer *answer)
 {
-    (void)i;
     int *ok = arg;
     *ok += answer->outcome == RPC_OK;
     return *ok < 2;

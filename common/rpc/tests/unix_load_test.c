@@ -42,9 +42,8 @@ static pid_t pid_of(const struct world *w, enum world_node i)
 
 static atomic_int alarms;
 
-static void count_alarm(int number)
+static void count_alarm([[maybe_unused]] int number)
 {
-    (void)number;
     atomic_fetch_add(&alarms, 1);
 }
 
@@ -58,9 +57,9 @@ static void start_alarms(void)
     setitimer(ITIMER_REAL, &(struct itimerval){every, every}, NULL);
 }
 
-static bool count_ok(void *arg, size_t i, struct rpc_answer *answer)
+static bool count_ok(void *arg, [[maybe_unused]] size_t i,
+                     struct rpc_answer *answer)
 {
-    (void)i;
     int *ok = arg;
     *ok += answer->outcome == RPC_OK;
     return true;
@@ -330,11 +329,9 @@ END_TEST
 static struct mutex contended;
 static _Atomic uint64_t handlers;
 
-static void say_when_free(Echo_Service *service, const SayRequest *request,
+static void say_when_free(Echo_Service *, const SayRequest *,
                           SayReply_Closure reply, void *call)
 {
-    (void)service;
-    (void)request;
     atomic_fetch_add(&handlers, 1);
     mutex_lock(&contended);
     mutex_unlock(&contended);

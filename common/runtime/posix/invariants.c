@@ -2,13 +2,10 @@
 // slowing them down, so only the simulation checks invariants.
 #include "common/runtime/invariants.h"
 
-void invariants_watch(invariants_check *check, void *arg)
+void invariants_watch([[maybe_unused]] invariants_check *check, void *)
 {
-    (void)check;
-    (void)arg;
 }
 
-void invariants_forget(const void *arg)
+void invariants_forget(const void *)
 {
-    (void)arg;
 }

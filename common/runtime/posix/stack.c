@@ -112,10 +112,8 @@ void stack_note_own(int signal, const char *cause)
     note_own(signal, cause, "");
 }
 
-static void answer(int number, siginfo_t *info, void *context)
+static void answer([[maybe_unused]] int number, siginfo_t *info, void *)
 {
-    (void)number;
-    (void)context;
     int saved = errno;
     bool spins = info->si_code == SI_QUEUE && info->si_value.sival_int != 0;
     note_own(0, "", spins ? STACK_SPINS : "");

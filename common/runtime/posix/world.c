@@ -14,19 +14,15 @@ bool world_is_simulated(void)
     return false;
 }
 
-char *world_refuses(const char *program)
+char *world_refuses([[maybe_unused]] const char *program)
 {
-    (void)program;
     return NULL;
 }
 
-bool world_grants(enum plan_kind what, const char *who, uint64_t k,
-                  const char *words)
+bool world_grants(enum plan_kind, [[maybe_unused]] const char *who,
+                  [[maybe_unused]] uint64_t k,
+                  [[maybe_unused]] const char *words)
 {
-    (void)what;
-    (void)who;
-    (void)k;
-    (void)words;
     return true;
 }
 
@@ -38,14 +34,12 @@ void world_end_stalls(void)
 {
 }
 
-void world_limit_bandwidth(int64_t bytes_per_s)
+void world_limit_bandwidth([[maybe_unused]] int64_t bytes_per_s)
 {
-    (void)bytes_per_s;
 }
 
-void world_offer(const struct world_offers *offers)
+void world_offer(const struct world_offers *)
 {
-    (void)offers;
 }
 
 int64_t world_faults_last_until_ms(void)
@@ -53,11 +47,10 @@ int64_t world_faults_last_until_ms(void)
     return 0;
 }
 
-bool world_has_stalled(const char *node, int64_t least_ms, int64_t since_ms)
+bool world_has_stalled([[maybe_unused]] const char *node,
+                       [[maybe_unused]] int64_t least_ms,
+                       [[maybe_unused]] int64_t since_ms)
 {
-    (void)node;
-    (void)least_ms;
-    (void)since_ms;
     return true;
 }
 
@@ -73,9 +66,8 @@ int64_t world_look_ms(int64_t ms)
 
 static atomic_int may_end; // a futex, since that needs no initialization
 
-void world_await_end(int64_t look_ms)
+void world_await_end([[maybe_unused]] int64_t look_ms)
 {
-    (void)look_ms;
     // Ends in time also for a second thread that waits here.
     const struct timespec longest = {.tv_sec = 1};
     if (atomic_exchange(&may_end, 0) == 0)
@@ -88,9 +80,8 @@ void world_may_end(void)
     syscall(SYS_futex, &may_end, FUTEX_WAKE_PRIVATE, INT_MAX);
 }
 
-void world_note_answer(uint64_t hash)
+void world_note_answer([[maybe_unused]] uint64_t hash)
 {
-    (void)hash;
 }
 
 bool world_is_searched(void)
@@ -98,11 +89,9 @@ bool world_is_searched(void)
     return false;
 }
 
-int64_t world_choose(enum plan_kind what, const char *who, uint64_t k)
+int64_t world_choose(enum plan_kind, [[maybe_unused]] const char *who,
+                     [[maybe_unused]] uint64_t k)
 {
-    (void)what;
-    (void)who;
-    (void)k;
     return 0;
 }
 
@@ -115,40 +104,33 @@ bool world_syncing(void)
     return true;
 }
 
-void world_power_fails(bool fails)
+void world_power_fails([[maybe_unused]] bool fails)
 {
-    (void)fails;
 }
 
-int64_t world_disk_bytes(const char *path)
+int64_t world_disk_bytes([[maybe_unused]] const char *path)
 {
-    (void)path;
     return -1;
 }
 
-size_t world_block_size(const void *p)
+size_t world_block_size([[maybe_unused]] const void *p)
 {
-    (void)p;
     return SIZE_MAX;
 }
 
-void world_limit_time(int64_t limit_ms, void (*overdue)(void))
+void world_limit_time([[maybe_unused]] int64_t limit_ms, void (*overdue)(void))
 {
-    (void)limit_ms;
     (void)overdue;
 }
 
-void world_print_waits(FILE *out)
+void world_print_waits(FILE *)
 {
-    (void)out;
 }
 
-void world_mark(const char *mark)
+void world_mark([[maybe_unused]] const char *mark)
 {
-    (void)mark;
 }
 
-void world_stuck(const char *why)
+void world_stuck([[maybe_unused]] const char *why)
 {
-    (void)why;
 }

@@ -59,9 +59,8 @@ void fatal_end(void)
 
 // --- Who spins --------------------------------------------------------------
 
-static void look(int number)
+static void look([[maybe_unused]] int number)
 {
-    (void)number;
     static uint64_t last = UINT64_MAX;
     static int same; // looks since the last call
     uint64_t now = sim_record()->calls;

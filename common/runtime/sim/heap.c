@@ -31,29 +31,25 @@ bool sim_heap_ran_out(void)
 }
 
 #ifdef WITH_SANITIZER
-int sim_heap_use(int heap)
+int sim_heap_use([[maybe_unused]] int heap)
 {
-    (void)heap;
     return HEAP_TEST;
 }
 
-void sim_heap_drop(int heap)
+void sim_heap_drop([[maybe_unused]] int heap)
 {
-    (void)heap;
 }
 
-void sim_heap_reuse(int nodes)
+void sim_heap_reuse([[maybe_unused]] int nodes)
 {
-    (void)nodes;
 }
 
 void sim_heap_shrink(void)
 {
 }
 
-int64_t sim_heap_used(int heap)
+int64_t sim_heap_used([[maybe_unused]] int heap)
 {
-    (void)heap;
     return -1;
 }
 
@@ -62,15 +58,13 @@ int64_t sim_heap_touched(int heap)
     return sim_heap_used(heap);
 }
 
-bool sim_heap_has(const void *p)
+bool sim_heap_has([[maybe_unused]] const void *p)
 {
-    (void)p;
     return false;
 }
 
-size_t sim_heap_block_size(const void *p)
+size_t sim_heap_block_size([[maybe_unused]] const void *p)
 {
-    (void)p;
     return SIZE_MAX;
 }
 #else

@@ -175,9 +175,8 @@ int process_interrupted(void)
     return p->asked ? SIGTERM : 0;
 }
 
-void process_share_interrupt(atomic_int *shared)
+void process_share_interrupt([[maybe_unused]] atomic_int *shared)
 {
-    (void)shared;
 }
 
 struct self *self_get(void)

@@ -15,10 +15,8 @@ void sim_peek_abandon(void)
         longjmp(abandoned, 1);
 }
 
-static void abandon_unsolved(void *arg, const char *what)
+static void abandon_unsolved(void *, [[maybe_unused]] const char *what)
 {
-    (void)arg;
-    (void)what;
     sim_peek_abandon();
 }
 

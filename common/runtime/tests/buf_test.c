@@ -192,9 +192,8 @@ START_TEST(copies_are_copies)
 }
 END_TEST
 
-static void ask_for_too_much(const void *arg)
+static void ask_for_too_much(const void *)
 {
-    (void)arg;
     volatile size_t size = SIZE_MAX / 2;
     free(xmalloc(size));
 }

@@ -70,10 +70,9 @@ struct child_end child_run(void (*fn)(const void *arg), const void *arg)
     return end;
 }
 
-static void maybe_crash(void *arg, enum crash_kind kind, const char *what)
+static void maybe_crash(void *, enum crash_kind kind,
+                        [[maybe_unused]] const char *what)
 {
-    (void)arg;
-    (void)what;
     if (kind == crash_kind && --crash_count == 0)
         process_die();
 }

@@ -218,9 +218,8 @@ START_TEST(after_a_crash_the_output_is_whole_or_not_there)
 }
 END_TEST
 
-static void crash_in_second_append(const void *arg)
+static void crash_in_second_append(const void *)
 {
-    (void)arg;
     child_crash_at(CRASH_OUTFILE_APPEND, 2);
     write_output();
 }
@@ -233,9 +232,8 @@ START_TEST(a_crash_in_append_leaves_half_of_its_bytes)
 }
 END_TEST
 
-static void run_with_points(const void *arg)
+static void run_with_points(const void *)
 {
-    (void)arg;
     child_crash_at(CRASH_OUTFILE_APPEND, 1000); // never gets there
     write_output();
 }

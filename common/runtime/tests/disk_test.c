@@ -222,9 +222,8 @@ START_TEST(without_permission_nothing_changes)
 }
 END_TEST
 
-static void put_beyond_the_limit(const void *arg)
+static void put_beyond_the_limit(const void *)
 {
-    (void)arg;
     setrlimit(RLIMIT_FSIZE, &(struct rlimit){BIG - 1, BIG - 1});
     struct disk *d = open_disk();
     char *much = calloc(1, BIG);

@@ -24,9 +24,8 @@ START_TEST(a_full_device_is_an_error)
 }
 END_TEST
 
-static void note(int signal)
+static void note([[maybe_unused]] int signal)
 {
-    (void)signal;
 }
 
 // Checks what comes. Before each read the writer, who waits in a full pipe,

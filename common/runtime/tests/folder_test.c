@@ -112,9 +112,8 @@ static struct {
 
 // f becomes a link to a folder that looks the same. The signal comes when the
 // first file in f/inner has been removed, to the thread that removes them.
-static void on_removal(int number)
+static void on_removal([[maybe_unused]] int number)
 {
-    (void)number;
     if (swap.swaps == 0 && rename(swap.folder.text, swap.gone.text) == 0 &&
         symlink(swap.others.text, swap.folder.text) == 0)
         swap.swaps = 1;

@@ -29,9 +29,8 @@ static struct journal *journal;
 // The records that were read, each followed by a space.
 static char texts[4096];
 
-static int note_text(void *arg, struct slice record)
+static int note_text(void *, struct slice record)
 {
-    (void)arg;
     size_t used = strlen(texts);
     snprintf(texts + used, sizeof texts - used, "%.*s ", (int)record.size,
              (const char *)record.data);
@@ -168,9 +167,8 @@ static ino_t inode(void)
     return file.st_ino;
 }
 
-static void open_unsynced(const void *arg)
+static void open_unsynced(const void *)
 {
-    (void)arg;
     if (disk_open(in_folder("disk"), &disk) != ERR_OK)
         _exit(1);
     child_refuse_call_on(SYS_fsync, next_descriptor(), EIO);
@@ -347,9 +345,8 @@ START_TEST(a_journal_without_seals_opens)
 }
 END_TEST
 
-static void open_and_say(const void *arg)
+static void open_and_say(const void *)
 {
-    (void)arg;
     _exit(try_open() == ERR_PROTO ? 0 : 1);
 }
 
@@ -448,9 +445,8 @@ START_TEST(most_flushes_do_not_grow_the_file)
 }
 END_TEST
 
-static void flush_unsynced(const void *arg)
+static void flush_unsynced(const void *)
 {
-    (void)arg;
     if (disk_open(in_folder("disk"), &disk) != ERR_OK)
         _exit(1);
     child_refuse_call_on(SYS_fdatasync, next_descriptor(), EIO);
@@ -466,25 +462,22 @@ START_TEST(a_failed_sync_fails_the_flush)
 }
 END_TEST
 
-static void add_second(void *arg)
+static void add_second(void *)
 {
-    (void)arg;
     add("two");
 }
 
-static void let_a_thread_in(void *arg, enum crash_kind kind, const char *name)
+static void let_a_thread_in(void *, enum crash_kind kind,
+                            [[maybe_unused]] const char *name)
 {
-    (void)arg;
-    (void)name;
     struct thread *other;
     if (kind == CRASH_BEFORE_COMMIT &&
         thread_start("other", add_second, NULL, &other) == ERR_OK)
         thread_join(other);
 }
 
-static void share_without_a_lock(const void *arg)
+static void share_without_a_lock(const void *)
 {
-    (void)arg;
     if (disk_open(in_folder("disk"), &disk) != ERR_OK ||
         journal_open(disk, "log", note_text, NULL, &journal) != ERR_OK)
         _exit(1);

@@ -88,9 +88,8 @@ START_TEST(a_wrong_lab_log_ends_the_program)
 }
 END_TEST
 
-static void log_a_promise(const void *arg)
+static void log_a_promise(const void *)
 {
-    (void)arg;
     unsetenv("LAB_LOG");
     self_set_name("s2");
     log_warn("paxos", "slot %d: promised ballot %s", 7, "3.1");
@@ -106,9 +105,8 @@ START_TEST(a_line_says_when_who_and_what)
 }
 END_TEST
 
-static void log_odd_bytes(const void *arg)
+static void log_odd_bytes(const void *)
 {
-    (void)arg;
     self_set_name("s\n2");
     log_warn("rpc", "a\nb\tc\x1b[1md\x7f \xc3\xa9%s", "\r");
 }
@@ -122,9 +120,8 @@ START_TEST(a_line_stays_one_line)
 }
 END_TEST
 
-static void log_much(const void *arg)
+static void log_much(const void *)
 {
-    (void)arg;
     char much[2 * LOG_LINE_MAX];
     memset(much, 'x', sizeof much);
     log_warn("rpc", "%.*s", (int)sizeof much, much);
@@ -176,9 +173,8 @@ static void log_lines(void *arg)
         log_warn("rpc", "thread %s line %d.", (const char *)arg, i);
 }
 
-static void log_in_threads(const void *arg)
+static void log_in_threads(const void *)
 {
-    (void)arg;
     static char names[THREADS][2];
     struct thread *threads[THREADS];
     for (int i = 0; i < THREADS; i++) {
@@ -210,9 +206,8 @@ END_TEST
 // The node's trace, as far as a test needs one.
 static char trace[1024];
 
-static void append_to_trace(void *arg, const char *line, size_t size)
+static void append_to_trace(void *, const char *line, size_t size)
 {
-    (void)arg;
     size_t used = strlen(trace);
     snprintf(trace + used, sizeof trace - used, "%.*s|", (int)size, line);
 }
@@ -230,9 +225,8 @@ START_TEST(the_trace_gets_lines_up_to_info_printed_or_not)
 }
 END_TEST
 
-static void trace_a_debug_line(const void *arg)
+static void trace_a_debug_line(const void *)
 {
-    (void)arg;
     self_get()->on_log = append_to_trace;
     setenv("LAB_LOG", "debug", 1);
     log_debug("rpc", "seen");

@@ -178,9 +178,8 @@ START_TEST(of_many_processes_one_wins)
 }
 END_TEST
 
-static void commit_without_rename(const void *arg)
+static void commit_without_rename(const void *)
 {
-    (void)arg;
     child_refuse_call(SYS_renameat2, EINVAL); // as many file systems do
     struct outfile *first = begin("draft-1", "out");
     struct outfile *second = begin("draft-2", "out");

@@ -14,11 +14,9 @@
 
 #define LABEL "[0-9]+\\.[0-9]{3} s1 "
 
-static void ignore_print(void *arg, struct slice text, bool begins_line)
+static void ignore_print(void *, struct slice,
+                         [[maybe_unused]] bool begins_line)
 {
-    (void)arg;
-    (void)text;
-    (void)begins_line;
 }
 
 static void capture(void)
@@ -40,9 +38,8 @@ static void expect_output(void (*print)(const void *arg), const char *pattern)
                   end.status, end.text);
 }
 
-static void print_in_pieces(const void *arg)
+static void print_in_pieces(const void *)
 {
-    (void)arg;
     capture();
     printf("one\ntwo\n");
     fputs("th", stderr);
@@ -59,9 +56,8 @@ START_TEST(each_line_has_one_label)
 }
 END_TEST
 
-static void reopen_stdout(const void *arg)
+static void reopen_stdout(const void *)
 {
-    (void)arg;
     capture();
     const char *path = in_folder("debug.log");
     if (freopen(path, "w", stdout) == NULL)

@@ -22,9 +22,8 @@ static void buffer_output(void)
     setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
 }
 
-static void print_and_get_killed(const void *arg)
+static void print_and_get_killed(const void *)
 {
-    (void)arg;
     buffer_output();
     printf("early\n");
     postmortem_write_lines();
@@ -41,9 +40,8 @@ END_TEST
 
 #ifndef WITH_SANITIZER
 // The memory is readable, so that valgrind leaves the error to the kernel.
-static void use_bad_pointer(void *arg)
+static void use_bad_pointer(void *)
 {
-    (void)arg;
     printf("half a line");
     *(volatile char *)mmap(NULL, 1 << 20, PROT_READ,
                            MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) = 1;
@@ -60,9 +58,8 @@ static void recurse(void *caller)
 
 static void (*body)(void *arg);
 
-static void run_body(const void *arg)
+static void run_body(const void *)
 {
-    (void)arg;
     struct thread *t = NULL;
     buffer_output();
     postmortem_watch();

@@ -74,9 +74,8 @@ START_TEST(a_wait_ends_at_its_deadline)
 }
 END_TEST
 
-static void wait_without_pidfd(const void *arg)
+static void wait_without_pidfd(const void *)
 {
-    (void)arg;
     child_refuse_call(SYS_pidfd_open, ENOSYS);
     struct process *p = shell("exec sleep 1000");
     ck_assert_int_eq(process_wait(p, clock_now_ms() + 30, NULL), ERR_TIMEOUT);
@@ -92,9 +91,8 @@ START_TEST(a_wait_works_without_pidfd_too)
 }
 END_TEST
 
-static void allow_debuggers(const void *arg)
+static void allow_debuggers(const void *)
 {
-    (void)arg;
     child_die_at_call(SYS_prctl, PR_SET_PTRACER);
     process_allow_debuggers();
 }
@@ -107,9 +105,8 @@ START_TEST(the_system_is_asked_to_allow_debuggers)
 }
 END_TEST
 
-static void note(int signal)
+static void note([[maybe_unused]] int signal)
 {
-    (void)signal;
 }
 
 START_TEST(a_wait_survives_signals)

@@ -164,9 +164,8 @@ START_TEST(a_child_gets_none_of_our_descriptors)
 }
 END_TEST
 
-static void spawn_without_close_range(const void *arg)
+static void spawn_without_close_range(const void *)
 {
-    (void)arg;
     child_refuse_call(SYS_close_range, ENOSYS);
     open_many();
     end_of(shell(count_descriptors));
@@ -180,9 +179,8 @@ START_TEST(nor_does_it_on_a_kernel_without_close_range)
 }
 END_TEST
 
-static void spawn_without_standard_files(const void *arg)
+static void spawn_without_standard_files(const void *)
 {
-    (void)arg;
     close(0);
     close(1);
     close(2);

@@ -27,9 +27,8 @@ START_TEST(the_clock_never_goes_back)
 }
 END_TEST
 
-static void ignore(int signal)
+static void ignore([[maybe_unused]] int signal)
 {
-    (void)signal;
 }
 
 START_TEST(a_sleep_is_not_shortened_by_signals)

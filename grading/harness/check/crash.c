@@ -56,9 +56,8 @@ static bool is_test_process(void)
 // A new note replaces the earlier one. But a mutex that was left locked
 // explains a later timeout, and a later misuse of the same mutex, so its note
 // is kept and takes only the new signal.
-static void record_stack(void *unused, const struct stack_note *note)
+static void record_stack(void *, const struct stack_note *note)
 {
-    (void)unused;
     if (!is_test_process())
         return;
     struct stack_note *earlier = &record->stack;
@@ -101,9 +100,8 @@ void crash_assertion(const char *condition, const char *file, unsigned line,
 
 // Passes the calling thread's stack to record_stack, marked as a timeout. It is
 // a signal handler.
-static void sample_stack(int signal_number)
+static void sample_stack([[maybe_unused]] int signal_number)
 {
-    (void)signal_number;
     stack_note_own(SIGALRM, "");
 }
 

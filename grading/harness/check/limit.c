@@ -75,9 +75,8 @@ double limit_cpu_s(int processes)
 // Extends the limit by the time spent waiting for a processor, or ends the
 // test. The remainder is computed from the start of the test. On a busy machine
 // this handler runs late itself, and must not grant that delay a second time.
-static void handle_timer(int signal_number)
+static void handle_timer([[maybe_unused]] int signal_number)
 {
-    (void)signal_number;
     int *error = &errno; // NOLINT(bugprone-signal-handler): POSIX allows it
     int saved_errno = *error;
     double elapsed_s = limit_clock_s(CLOCK_MONOTONIC) - started_s;

@@ -122,21 +122,17 @@ bool scratch_make_locked(const char *parent, struct scratch *s)
 }
 
 static int unlock_one(const char *path, const struct stat *s, int type,
-                      struct FTW *at)
+                      struct FTW *)
 {
-    (void)at;
     bool folder = type == FTW_D || type == FTW_DNR;
     if (folder && (s->st_mode & 0700) != 0700)
         chmod(path, 0700);
     return 0;
 }
 
-static int remove_one(const char *path, const struct stat *s, int type,
-                      struct FTW *at)
+static int remove_one(const char *path, const struct stat *,
+                      [[maybe_unused]] int type, struct FTW *)
 {
-    (void)s;
-    (void)type;
-    (void)at;
     remove(path);
     return 0;
 }

@@ -217,9 +217,8 @@ void trial_fail_as(const struct trial *t, const char *message)
     abort(); // not reached: the line above ends the test
 }
 
-static void note_nothing(int number)
+static void note_nothing([[maybe_unused]] int number)
 {
-    (void)number;
 }
 
 // gdb gets Ctrl-C; Check would end our whole group, its own included. A handler
@@ -229,9 +228,8 @@ static void leave_interrupts_to_gdb(void)
     signal(SIGINT, note_nothing);
 }
 
-static void note_unsolved(void *arg, const char *what)
+static void note_unsolved(void *, const char *what)
 {
-    (void)arg;
     trial_unsolved(what);
 }
 

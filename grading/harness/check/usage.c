@@ -131,9 +131,8 @@ static int64_t output_size(void)
 }
 
 // This is the timer's signal handler.
-static void check_own_usage(int signal_number)
+static void check_own_usage([[maybe_unused]] int signal_number)
 {
-    (void)signal_number;
     int *error = &errno; // NOLINT(bugprone-signal-handler): POSIX allows it
     int saved_errno = *error;
     struct rusage own;

@@ -181,9 +181,8 @@ void leave_with_gdb(void)
 // Waits until gdb exits, and then ends the test unless the test itself has
 // ended the node (`told`). Leaves it to nodes.c to reap gdb, which may already
 // have happened (ECHILD).
-static void wait_for_gdb(void *unused)
+static void wait_for_gdb(void *)
 {
-    (void)unused;
     siginfo_t info = {};
     int err = -1;
     do

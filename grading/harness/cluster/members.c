@@ -82,9 +82,8 @@ void cluster_each(struct cluster *c, const char *names,
     free(list);
 }
 
-static void add_to_set(struct cluster *c, struct member *m, void *set)
+static void add_to_set(struct cluster *, struct member *m, void *set)
 {
-    (void)c;
     *(uint64_t *)set |= UINT64_C(1) << m->number;
 }
 
@@ -126,10 +125,8 @@ static int lives_of_group(struct cluster *c, const struct member *m,
     return alive;
 }
 
-static void retire(struct cluster *c, struct member *m, void *arg)
+static void retire(struct cluster *, struct member *m, void *)
 {
-    (void)c;
-    (void)arg;
     m->retired = true;
 }
 

@@ -178,9 +178,8 @@ struct partition {
     struct partition *next;
 };
 
-static void check_cuttable(struct cluster *c, struct member *m, void *arg)
+static void check_cuttable(struct cluster *c, struct member *m, void *)
 {
-    (void)arg;
     if (m->role == NULL || !m->role->clerks) // clients may always be cut
         cluster_allow_ahead(c, m, ALLOW_CUT, "cut off");
 }

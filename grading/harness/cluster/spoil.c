@@ -155,10 +155,8 @@ void cluster_lose(struct cluster *c, const char *at, const char *method,
                                   .lose_reply_percent = reply_percent});
 }
 
-static void clear_rules(struct cluster *c, struct member *m, void *arg)
+static void clear_rules(struct cluster *, struct member *m, void *)
 {
-    (void)c;
-    (void)arg;
     fault_clear_rules(m->faults);
     m->rule_count = 0;
 }

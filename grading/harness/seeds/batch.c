@@ -58,9 +58,8 @@ void batch_allow(char *path)
 // Makes one run from the snapshot for each seed, and then ends the test's
 // process. repeat_run restores the snapshot, so that the test continues in
 // batch_next_seed, and returns whether that run has passed.
-static void control_runs(void *arg)
+static void control_runs(void *)
 {
-    (void)arg;
     while (batch->passed < batch->count && repeat_run())
         batch->passed++;
     _exit(0);

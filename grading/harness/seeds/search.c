@@ -40,9 +40,8 @@ enum {
 
 static volatile sig_atomic_t interrupted;
 
-static void note_interrupt(int signal_number)
+static void note_interrupt([[maybe_unused]] int signal_number)
 {
-    (void)signal_number;
     interrupted = 1;
 }
 

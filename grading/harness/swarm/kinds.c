@@ -298,9 +298,8 @@ static void narrow(struct swarm *s, const struct fault *f)
     network_limit(bandwidth_of(f));
 }
 
-static void widen(struct swarm *s, const struct fault *f)
+static void widen(struct swarm *s, const struct fault *)
 {
-    (void)f;
     cluster_log(s->c, "the links have their earlier bandwidth");
     network_limit(s->bytes_per_tick);
 }
@@ -353,10 +352,9 @@ static void describe_messages(const struct swarm *s, const struct fault *f,
             method_of(f) != NULL ? f->method : "all calls");
 }
 
-static void describe_bandwidth(const struct swarm *s, const struct fault *f,
+static void describe_bandwidth(const struct swarm *, const struct fault *f,
                                FILE *out)
 {
-    (void)s;
     fprintf(out, "all links to %d bytes a tick", bandwidth_of(f));
 }
 

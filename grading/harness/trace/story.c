@@ -101,9 +101,8 @@ static void merge_line(void *arg, const struct printed_line *line)
     memcpy(e->bytes, line->text.data, e->kept);
 }
 
-static void count_line(void *count, const struct printed_line *line)
+static void count_line(void *count, const struct printed_line *)
 {
-    (void)line;
     ++*(size_t *)count;
 }
 

@@ -227,9 +227,8 @@ static bool step_readers(struct reading *reading)
 
 // Reads the chosen keys. The results reach the history through `observe`, like
 // those of any operation.
-static void read_back(void *arg)
+static void read_back(void *)
 {
-    (void)arg;
     struct reading reading = {.key_count = 0};
     choose_keys(&reading);
     if (reading.key_count > 0)
@@ -265,9 +264,8 @@ static bool judge_key(uint32_t key)
 
 // Judges one key after the other, and gives up at the first that takes too
 // long.
-static void judge(void *arg)
+static void judge(void *)
 {
-    (void)arg;
     for (uint32_t key = 0; key < store.history.keys.count; key++)
         if (!store.is_left_out[key] && !judge_key(key))
             return;

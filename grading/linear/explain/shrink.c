@@ -178,15 +178,13 @@ static bool is_overwritten(const struct shrinking *s,
 
 typedef bool picks(const struct shrinking *s, const struct linear_op *op);
 
-static bool picks_read(const struct shrinking *s, const struct linear_op *op)
+static bool picks_read(const struct shrinking *, const struct linear_op *op)
 {
-    (void)s;
     return is_read(op);
 }
 
-static bool picks_refused(const struct shrinking *s, const struct linear_op *op)
+static bool picks_refused(const struct shrinking *, const struct linear_op *op)
 {
-    (void)s;
     return op->outcome == LINEAR_NO;
 }
 

@@ -5,9 +5,8 @@
 #include "grading/linear/program/program.h"
 
 // alloc.c has said that no memory is left. That is no verdict.
-static void end_without_verdict(int signal)
+static void end_without_verdict([[maybe_unused]] int signal)
 {
-    (void)signal;
     _exit(EXIT_USAGE);
 }
 

@@ -47,11 +47,8 @@ static void porcupine_write(struct target_writing *w,
     fputs("\"}\n", w->out);
 }
 
-static void porcupine_note(struct target_writing *w,
-                           const struct linear_note *note)
+static void porcupine_note(struct target_writing *, const struct linear_note *)
 {
-    (void)w;
-    (void)note;
 }
 
 const struct target target_porcupine = {
@@ -72,10 +69,9 @@ enum {
     JEPSEN_DIGITS_MAX = 18,
 };
 
-static bool jepsen_fits(const struct linear_history *h,
+static bool jepsen_fits(const struct linear_history *,
                         const struct linear_op *op)
 {
-    (void)h;
     if (op->kind == LINEAR_GET)
         return op->outcome != LINEAR_OK || op->seen != LINEAR_SAW_VALUE ||
                target_is_integer(op->result, JEPSEN_DIGITS_MAX);

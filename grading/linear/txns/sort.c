@@ -95,11 +95,10 @@ static void pass_time(struct graph *g)
 
 // --- Dependencies ------------------------------------------------------------
 
-static void count_wait(void *arg, uint32_t txn, enum edge_why why, uint32_t key)
+static void count_wait(void *arg, uint32_t txn, enum edge_why,
+                       [[maybe_unused]] uint32_t key)
 {
     struct graph *g = arg;
-    (void)why;
-    (void)key;
     g->waits[txn]++;
 }
 
@@ -122,11 +121,9 @@ void graph_begin(struct graph *g)
     pass_time(g);
 }
 
-static inline void follow(void *arg, uint32_t txn, enum edge_why why,
-                          uint32_t key)
+static inline void follow(void *arg, uint32_t txn, enum edge_why,
+                          [[maybe_unused]] uint32_t key)
 {
-    (void)why;
-    (void)key;
     release(arg, txn);
 }
 

@@ -27,10 +27,9 @@ Bench__Blob bench_blob(void)
     return blob;
 }
 
-static void ping_echo(Bench__Ping_Service *service, const Bench__Blob *request,
+static void ping_echo(Bench__Ping_Service *, const Bench__Blob *request,
                       Bench__Blob_Closure reply, void *call)
 {
-    (void)service;
     reply(request, call);
 }
 

@@ -101,9 +101,8 @@ static void world_stop(struct world *w)
 
 // --- What is measured ------------------------------------------------------
 
-static double dead_ms(void *world)
+static double dead_ms([[maybe_unused]] void *world)
 {
-    (void)world;
     return DEAD_TICKS * STORE_TICK_MS;
 }
 

@@ -111,9 +111,8 @@ static double catch_up_ms(void *outage)
     return ms;
 }
 
-static double tick_ms(void *outage)
+static double tick_ms([[maybe_unused]] void *outage)
 {
-    (void)outage;
     return RAFTS_TICK_MS;
 }
 

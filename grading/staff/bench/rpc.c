@@ -162,9 +162,9 @@ static double bare_gathers_us(void *arg)
     return bare_us(arg, SERVERS);
 }
 
-static bool count_good(void *arg, size_t i, struct rpc_answer *answer)
+static bool count_good(void *arg, [[maybe_unused]] size_t i,
+                       struct rpc_answer *answer)
 {
-    (void)i;
     *(int *)arg += answer->outcome == RPC_OK;
     return true;
 }

@@ -45,10 +45,9 @@ static void check(bool good, const char *what)
 
 // --- The node that answers --------------------------------------------------
 
-static void bench_echo(Bench__Ping_Service *service, const Bench__Blob *request,
+static void bench_echo(Bench__Ping_Service *, const Bench__Blob *request,
                        Bench__Blob_Closure reply, void *call)
 {
-    (void)service;
     reply(request, call);
 }
 

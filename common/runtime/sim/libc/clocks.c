@@ -163,23 +163,20 @@ int __wrap_usleep(useconds_t us)
     return sleep_for(&span, CALLER);
 }
 
-int __wrap_nanosleep(const struct timespec *span, struct timespec *remaining)
+int __wrap_nanosleep(const struct timespec *span, struct timespec *)
 {
-    (void)remaining;
     return sim_libc_result(sleep_for(span, CALLER));
 }
 
-int __wrap_thrd_sleep(const struct timespec *span, struct timespec *remaining)
+int __wrap_thrd_sleep(const struct timespec *span, struct timespec *)
 {
     enum { FAILED = -2 }; // -1 would mean a signal
-    (void)remaining;
     return sleep_for(span, CALLER) == 0 ? 0 : FAILED;
 }
 
 int __wrap_clock_nanosleep(clockid_t clock, int flags, const struct timespec *t,
-                           struct timespec *remaining)
+                           struct timespec *)
 {
-    (void)remaining;
     int64_t deadline_ns;
     if (sim_libc_deadline(clock, t, &deadline_ns) != 0)
         return EINVAL;

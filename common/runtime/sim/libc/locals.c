@@ -105,10 +105,9 @@ void *__tls_get_addr(const struct tls_index *index);
 
 // For dl_iterate_phdr: if `object` is the program of the thread's node, gives
 // the thread a copy of the variables' initial values, and ends the iteration.
-static int copy_variables(struct dl_phdr_info *object, size_t size,
-                          void *thread)
+static int copy_variables(struct dl_phdr_info *object,
+                          [[maybe_unused]] size_t size, void *thread)
 {
-    (void)size;
     struct thread *t = thread;
     if (object->dlpi_addr != (uintptr_t)t->node->code.begin)
         return 0;

@@ -214,9 +214,8 @@ int __wrap_mtx_init(mtx_t *m, int type)
         m, is_recursive ? PTHREAD_MUTEX_RECURSIVE : PTHREAD_MUTEX_DEFAULT));
 }
 
-void __wrap_mtx_destroy(mtx_t *m)
+void __wrap_mtx_destroy([[maybe_unused]] mtx_t *m)
 {
-    (void)m;
 }
 
 int __wrap_mtx_lock(mtx_t *m)
@@ -243,9 +242,8 @@ int __wrap_mtx_unlock(mtx_t *m)
 // --- Readers-writer locks ---------------------------------------------------
 
 int __wrap_pthread_rwlock_init(pthread_rwlock_t *l,
-                               const pthread_rwlockattr_t *attributes)
+                               const pthread_rwlockattr_t *)
 {
-    (void)attributes;
     return init_lock(l, PTHREAD_MUTEX_DEFAULT);
 }
 
@@ -340,9 +338,8 @@ int __wrap_pthread_cond_init(pthread_cond_t *c,
     return 0;
 }
 
-int __wrap_pthread_cond_destroy(pthread_cond_t *c)
+int __wrap_pthread_cond_destroy(pthread_cond_t *)
 {
-    (void)c;
     return 0;
 }
 
@@ -375,15 +372,13 @@ int __wrap_pthread_cond_broadcast(pthread_cond_t *c)
     return notify(sim_wake_all, c, CALLER);
 }
 
-int __wrap_cnd_init(cnd_t *c)
+int __wrap_cnd_init([[maybe_unused]] cnd_t *c)
 {
-    (void)c;
     return thrd_success;
 }
 
-void __wrap_cnd_destroy(cnd_t *c)
+void __wrap_cnd_destroy([[maybe_unused]] cnd_t *c)
 {
-    (void)c;
 }
 
 int __wrap_cnd_wait(cnd_t *c, mtx_t *m)

@@ -153,9 +153,9 @@ void sim_libc_entropy(void *out, size_t size)
     }
 }
 
-ssize_t __wrap_getrandom(void *out, size_t size, unsigned flags)
+ssize_t __wrap_getrandom(void *out, size_t size,
+                         [[maybe_unused]] unsigned flags)
 {
-    (void)flags;
     sim_libc_entropy(out, size);
     return (ssize_t)size;
 }

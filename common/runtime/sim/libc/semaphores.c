@@ -46,9 +46,8 @@ static int *value_of(sem_t *s)
     return (int *)s;
 }
 
-int __wrap_sem_init(sem_t *s, int is_shared, unsigned value)
+int __wrap_sem_init(sem_t *s, [[maybe_unused]] int is_shared, unsigned value)
 {
-    (void)is_shared;
     if (value > SEM_VALUE_MAX)
         return sim_libc_result(EINVAL);
     *value_of(s) = (int)value;
@@ -104,9 +103,9 @@ int __wrap_sem_post(sem_t *s)
 
 static const char a_spin_lock[] = "a spin lock";
 
-int __wrap_pthread_spin_init(pthread_spinlock_t *l, int is_shared)
+int __wrap_pthread_spin_init(pthread_spinlock_t *l,
+                             [[maybe_unused]] int is_shared)
 {
-    (void)is_shared;
     *l = 1;
     return 0;
 }
@@ -134,19 +133,16 @@ struct barrier {
 };
 
 int __wrap_pthread_barrier_init(pthread_barrier_t *object,
-                                const pthread_barrierattr_t *attributes,
-                                unsigned count)
+                                const pthread_barrierattr_t *, unsigned count)
 {
-    (void)attributes;
     if (count == 0)
         return EINVAL;
     *(struct barrier *)object = (struct barrier){.needed = count};
     return 0;
 }
 
-int __wrap_pthread_barrier_destroy(pthread_barrier_t *object)
+int __wrap_pthread_barrier_destroy(pthread_barrier_t *)
 {
-    (void)object;
     return 0;
 }
 

@@ -10,9 +10,8 @@
 #include "common/runtime/sim/libc/libc_private.h"
 
 // The runtime's handler. A node's own handler may call it, or restore it.
-static void note_sigterm(int number)
+static void note_sigterm([[maybe_unused]] int number)
 {
-    (void)number;
     sim_thread()->node->asked = true;
 }
 
@@ -102,10 +101,9 @@ sighandler_t __wrap_signal(int number, sighandler_t handler)
 sighandler_t __wrap___sysv_signal(int number, sighandler_t handler)
     SAME_AS(signal);
 
-int __wrap_sigprocmask(int how, const sigset_t *mask, sigset_t *old)
+int __wrap_sigprocmask([[maybe_unused]] int how,
+                       [[maybe_unused]] const sigset_t *mask, sigset_t *old)
 {
-    (void)how;
-    (void)mask;
     return old != NULL ? sigemptyset(old) : 0;
 }
 

@@ -80,11 +80,10 @@ void __wrap_hdestroy(void)
 }
 
 // All nodes share the locale, so it stays "C" whichever one is asked for.
-char *__wrap_setlocale(int category, const char *locale)
+char *__wrap_setlocale([[maybe_unused]] int category,
+                       [[maybe_unused]] const char *locale)
 {
     static char name[] = "C";
-    (void)category;
-    (void)locale;
     return name;
 }
 

@@ -33,9 +33,9 @@ static FILE *note_stream(FILE *file)
     return file;
 }
 
-static ssize_t read_entropy(void *cookie, char *out, size_t size)
+static ssize_t read_entropy([[maybe_unused]] void *cookie, char *out,
+                            size_t size)
 {
-    (void)cookie;
     sim_libc_entropy(out, size);
     return (ssize_t)size;
 }

@@ -260,9 +260,8 @@ static void record_sum(uint64_t sum)
     unit_count("sum", sum);
 }
 
-static void die(uint64_t sum)
+static void die([[maybe_unused]] uint64_t sum)
 {
-    (void)sum;
     raise(SIGKILL);
 }
 

@@ -27,15 +27,13 @@
 static const double SEARCH_LIMIT_S = 0.25;
 
 // Sleeps past the limit without using processor time.
-static void sleeps(void *arg)
+static void sleeps(void *)
 {
-    (void)arg;
     usleep((useconds_t)(2e6 * SEARCH_LIMIT_S));
 }
 
-static void spins(void *arg)
+static void spins(void *)
 {
-    (void)arg;
     for (;;) // ends: at the limit
         getpid();
 }

@@ -40,10 +40,9 @@ START_TEST(fails)
 END_TEST
 
 // As cluster.h does with calls of the harness.
-static void cluster_here(const char *file, int line)
+static void cluster_here([[maybe_unused]] const char *file,
+                         [[maybe_unused]] int line)
 {
-    (void)file;
-    (void)line;
 }
 static bool is_there(const char *name)
 {
@@ -197,9 +196,8 @@ START_TEST(knows_no_harness)
 END_TEST
 
 // As code under test that is wrong about itself.
-static void asserts_too_much(void *arg)
+static void asserts_too_much(void *)
 {
-    (void)arg;
     unit_step("number %d", 7);
     const char *name = getenv("TMPDIR");
     assert(name == NULL);
@@ -234,9 +232,8 @@ static void put_folder(const char *name)
 }
 
 // What a cluster leaves: logs, counters, a socket.
-static void leaves_a_cluster(void *arg)
+static void leaves_a_cluster(void *)
 {
-    (void)arg;
     put_folder("log");
     put_file("log/harness", "line 1\nline 2\nline 3\nline 4\nline 5\nline 6\n"
                             "line 7\nline 8\nline 9\nline 10\nline 11\n"
@@ -272,18 +269,16 @@ static void leaves_a_cluster(void *arg)
 
 // What it prints says which descriptors reach a program that a test starts. The
 // test itself has none to the result, which is a pipe where there is one.
-static void shows_its_descriptors(void *arg)
+static void shows_its_descriptors(void *)
 {
-    (void)arg;
     struct stat st;
     for (int fd = STDERR_FILENO + 1; fd < 64; fd++)
         ck_assert(fstat(fd, &st) != 0 || !S_ISFIFO(st.st_mode));
     ck_assert_int_eq(system("ls /proc/self/fd | tr '\\n' ' '"), 0);
 }
 
-static void fails_and_leaves(void *arg)
+static void fails_and_leaves(void *)
 {
-    (void)arg;
     pid_t pid = fork();
     if (pid == 0) {
         setsid();

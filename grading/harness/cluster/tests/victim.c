@@ -22,36 +22,23 @@ enum {
     BLOCK = 1 << 20, // bytes
 };
 
-static void victim_ping(Victim__Victim_Service *service,
-                        const Victim__Nothing *request,
+static void victim_ping(Victim__Victim_Service *, const Victim__Nothing *,
                         Victim__Nothing_Closure reply, void *call)
 {
-    (void)service;
-    (void)request;
     Victim__Nothing answer = VICTIM__NOTHING__INIT;
     reply(&answer, call);
 }
 
-static void victim_wait(Victim__Victim_Service *service,
-                        const Victim__Nothing *request,
-                        Victim__Nothing_Closure reply, void *call)
+static void victim_wait(Victim__Victim_Service *, const Victim__Nothing *,
+                        Victim__Nothing_Closure, [[maybe_unused]] void *call)
 {
-    (void)service;
-    (void)request;
-    (void)reply;
-    (void)call;
     while (process_interrupted() == 0)
         clock_sleep_ms(LOOK_MS);
 }
 
-static void victim_solve(Victim__Victim_Service *service,
-                         const Victim__Nothing *request,
-                         Victim__Nothing_Closure reply, void *call)
+static void victim_solve(Victim__Victim_Service *, const Victim__Nothing *,
+                         Victim__Nothing_Closure, [[maybe_unused]] void *call)
 {
-    (void)service;
-    (void)request;
-    (void)reply;
-    (void)call;
     not_implemented("9z victim_solve");
 }
 

@@ -94,11 +94,10 @@ bool races_watch(const struct graded_test *test)
 }
 
 struct race_report races_report_test(const struct graded_test *test,
-                                     uint64_t seed, const char *folder,
-                                     bool quotes)
+                                     uint64_t seed,
+                                     [[maybe_unused]] const char *folder,
+                                     [[maybe_unused]] bool quotes)
 {
-    (void)folder;
-    (void)quotes;
     if (seed != (uint64_t)setting_number("RACE_SEED", 1))
         return (struct race_report){.finding = FINDING_PASSED};
     return (struct race_report){.finding = FINDING_DATA_RACE,

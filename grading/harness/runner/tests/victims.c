@@ -52,16 +52,14 @@ static bool is_noted(const char *name)
     return there;
 }
 
-static void passes(void *arg)
+static void passes(void *)
 {
-    (void)arg;
     printf("this one passes\n");
     fflush(stdout);
 }
 
-static void fails(void *arg)
+static void fails(void *)
 {
-    (void)arg;
     printf("what a test prints\n");
     fflush(stdout);
     ck_assert_msg(0, "two are not three");
@@ -74,18 +72,16 @@ static void is_not_written(void *arg)
     _exit(77);
 }
 
-static void kills_its_parent(void *arg)
+static void kills_its_parent(void *)
 {
-    (void)arg;
     kill(getppid(), SIGKILL);
     for (;;)
         pause();
 }
 
 // Fails with the seed that the file "bad-seed" names.
-static void notes_its_seed(void *arg)
+static void notes_its_seed(void *)
 {
-    (void)arg;
     note("seeds", getenv("LAB_SEED"));
     const char *bad = getenv("VICTIM_BAD_SEED");
     ck_assert_msg(bad == NULL || strcmp(bad, getenv("LAB_SEED")) != 0,
@@ -115,9 +111,8 @@ static void is_alone(void *arg)
 }
 
 // A node as the harness starts it, and one below it.
-static void has_a_node(void *arg)
+static void has_a_node(void *)
 {
-    (void)arg;
     const char *argv[] = {"/bin/sleep", "1000", NULL};
     struct process_spec spec = {.argv = argv};
     struct process *node = NULL;
@@ -131,9 +126,8 @@ static void has_a_node(void *arg)
 }
 
 // Fails, and its process lives on, as nodes do with UNIT_KEEP=1.
-static void leaves_a_node(void *arg)
+static void leaves_a_node(void *)
 {
-    (void)arg;
     const char *keep = getenv("UNIT_KEEP");
     ck_assert_str_eq(keep != NULL ? keep : "", "1");
     pid_t pid = fork();
@@ -148,9 +142,8 @@ static void leaves_a_node(void *arg)
     ck_assert_msg(0, "look at it");
 }
 
-static void shows_what_gdb_needs(void *arg)
+static void shows_what_gdb_needs(void *)
 {
-    (void)arg;
     const char *node = getenv("UNIT_GDB");
     const char *fork = getenv("CK_FORK");
     kill(getpid(), SIGINT);
@@ -159,9 +152,8 @@ static void shows_what_gdb_needs(void *arg)
     fflush(stdout);
 }
 
-static void shows_its_scale(void *arg)
+static void shows_its_scale(void *)
 {
-    (void)arg;
     printf("scale %s\n", getenv("LAB_TIME_SCALE"));
     fflush(stdout);
 }
@@ -248,9 +240,8 @@ static int unwritten_main(int argc, char **argv, const char *suite)
                        sizeof tests / sizeof tests[0]);
 }
 
-static void answers_wrongly(void *arg)
+static void answers_wrongly(void *)
 {
-    (void)arg;
     unit_answers_begin();
     ck_abort_msg("a stale value");
 }

@@ -101,9 +101,8 @@ void one_node(void *function)
 // sim_snapshot_run restores it, continues in from_a_snapshot, and returns at
 // sim_snapshot_leave. The exit status, which SNAPSHOTS_PASSED names, shows that
 // all runs have ended properly.
-static void run_three_times(void *arg)
+static void run_three_times(void *)
 {
-    (void)arg;
     for (int i = 0; i < 3; i++)
         sim_snapshot_run();
     _exit(42);

@@ -101,9 +101,8 @@ END_TEST
 
 // A body that needs no node. The message takes 3 bytes, so the first buffer
 // fits and the second does not.
-static void pack_into_a_small_buffer(void *unused)
+static void pack_into_a_small_buffer(void *)
 {
-    (void)unused;
     Kv__Operation operation = KV__OPERATION__INIT;
     operation.sequence = 1000;
     kv__operation__pack(&operation, xmalloc(3));
@@ -124,9 +123,8 @@ static __attribute__((noinline)) void unlock_early(struct mutex *mutex)
 
 // A body that needs no node. The report of the second unlock must name the
 // function that made the first.
-static void unlock_twice(void *unused)
+static void unlock_twice(void *)
 {
-    (void)unused;
     struct mutex mutex;
     mutex_init(&mutex);
     mutex_lock(&mutex);
@@ -232,10 +230,9 @@ END_TEST
 // Each run from a snapshot copies every page that was touched before it. So
 // sim_heap_reuse, which prepares heaps for future nodes, must touch only a few
 // pages. Each first touch is a minor page fault.
-static void prepare_heaps(void *unused)
+static void prepare_heaps(void *)
 {
     enum { NODES = 4, PAGE_FAULTS_MAX = 50 };
-    (void)unused;
     struct rusage before;
     struct rusage after;
     getrusage(RUSAGE_SELF, &before);

@@ -24,9 +24,8 @@ static void set_flag(void *flag)
 
 // The sample test. It fails in every run with the same message, and the order
 // of the two threads decides at which line.
-static void run_two_failures(void *arg)
+static void run_two_failures(void *)
 {
-    (void)arg;
     bool has_run = false;
     struct thread *thread = NULL;
     thread_start("other", set_flag, &has_run, &thread);

@@ -54,9 +54,8 @@ static void loops(struct cluster *c)
         cluster_wait_ticks(c, 100);
 }
 
-static void polls(void *arg)
+static void polls(void *)
 {
-    (void)arg;
     unit_scenario("of a mock");
     unit_call("wait(forever)");
     for (;;)

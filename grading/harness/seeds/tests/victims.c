@@ -74,15 +74,13 @@ static void count_together(bool careless)
     ck_assert_msg(c.count == 2 * TURNS, "counted to %d", c.count);
 }
 
-static void run_right(void *arg)
+static void run_right(void *)
 {
-    (void)arg;
     count_together(false);
 }
 
-static void run_race(void *arg)
+static void run_race(void *)
 {
-    (void)arg;
     count_together(true);
 }
 
@@ -148,9 +146,8 @@ static int apply_requests(int count, bool careful)
 
 // --- Time -------------------------------------------------------------------
 
-static void run_unsteady(void *arg)
+static void run_unsteady(void *)
 {
-    (void)arg;
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     // Twice the same once in a million times: by one of them it was in a
@@ -160,9 +157,8 @@ static void run_unsteady(void *arg)
     thread_yield();
 }
 
-static void run_polls(void *arg)
+static void run_polls(void *)
 {
-    (void)arg;
     struct mutex lock;
     mutex_init(&lock);
     int64_t until_ms = clock_now_ms() + 20;
@@ -189,9 +185,8 @@ static void run_moody(void *arg)
     ck_abort_msg("as always");
 }
 
-static void run_once(void *arg)
+static void run_once(void *)
 {
-    (void)arg;
     int fd = open(getenv("VICTIM_FILE"), O_WRONLY | O_CREAT | O_EXCL, 0600);
     if (fd >= 0)
         ck_abort_msg("never again");
@@ -229,9 +224,8 @@ static void join_queue(void *arg)
     mutex_lock(&p->first);
 }
 
-static void run_circle(void *arg)
+static void run_circle(void *)
 {
-    (void)arg;
     struct pair p;
     struct thread *forth;
     struct thread *back;
@@ -246,9 +240,8 @@ static void run_circle(void *arg)
     thread_join(back);
 }
 
-static void run_lost_wakeup(void *arg)
+static void run_lost_wakeup(void *)
 {
-    (void)arg;
     struct mutex lock;
     struct cond news;
     mutex_init(&lock);
@@ -267,11 +260,9 @@ struct caller {
     bool keeps; // the handler returns with the lock; else the caller holds it
 };
 
-static void echo_say(Echo__Echo_Service *service,
-                     const Echo__SayRequest *request,
+static void echo_say(Echo__Echo_Service *service, const Echo__SayRequest *,
                      Echo__SayReply_Closure reply, void *call)
 {
-    (void)request;
     struct caller *c = (struct caller *)service;
     mutex_lock(&c->lock);
     if (!c->keeps)
@@ -316,15 +307,13 @@ static void call_with(bool keeps)
     ck_abort_msg("it took its deadline");
 }
 
-static void run_calls(void *arg)
+static void run_calls(void *)
 {
-    (void)arg;
     call_with(false);
 }
 
-static void run_keeps(void *arg)
+static void run_keeps(void *)
 {
-    (void)arg;
     call_with(true);
 }
 
@@ -493,24 +482,21 @@ static void expect_applied_once(const char *node)
     ck_assert_msg(end.code == 0, "a request was applied twice");
 }
 
-static void run_twice(void *arg)
+static void run_twice(void *)
 {
-    (void)arg;
     world_may_stall();
     expect_applied_once("applies");
 }
 
-static void run_world(void *arg)
+static void run_world(void *)
 {
-    (void)arg;
     world_offer(&(struct world_offers){.nodes = "", .stall_us = 5000});
     expect_applied_once("applies three");
     world_offer(NULL);
 }
 
-static void run_careful_world(void *arg)
+static void run_careful_world(void *)
 {
-    (void)arg;
     world_offer(&(struct world_offers){
         .nodes = "", .stall_us = 5000, .spared = "node2"});
     expect_applied_once("applies three with care");
@@ -519,9 +505,8 @@ static void run_careful_world(void *arg)
     world_mark("the end");
 }
 
-static void run_symptoms(void *arg)
+static void run_symptoms(void *)
 {
-    (void)arg;
     world_offer(&(struct world_offers){.nodes = ""});
     for (uint64_t k = 1; k <= 2; k++)
         ck_assert_msg(world_choose(PLAN_LOSE_REPLY, "a>b:S.M", k) == 0,
@@ -551,21 +536,18 @@ static void kill_and_look(const char *works, const char *looks)
     }
 }
 
-static void run_durable(void *arg)
+static void run_durable(void *)
 {
-    (void)arg;
     kill_and_look("puts", "looks");
 }
 
-static void run_journal(void *arg)
+static void run_journal(void *)
 {
-    (void)arg;
     kill_and_look("adds numbers", "reads numbers");
 }
 
-static void run_spoiled(void *arg)
+static void run_spoiled(void *)
 {
-    (void)arg;
     struct disk *disk;
     ck_assert_int_eq(chdir(getenv("TMPDIR")), 0);
     ck_assert_int_eq(disk_open("disk", &disk), ERR_OK);
@@ -584,15 +566,13 @@ static void run_in_tmp(const char *what)
     process_wait(start_node(what), CLOCK_NEVER, NULL);
 }
 
-static void run_spins(void *arg)
+static void run_spins(void *)
 {
-    (void)arg;
     run_in_tmp("spins");
 }
 
-static void run_crashes(void *arg)
+static void run_crashes(void *)
 {
-    (void)arg;
     run_in_tmp("crashes");
 }
 
@@ -606,9 +586,8 @@ static long resident_mb(void)
     return pages * sysconf(_SC_PAGESIZE) >> 20;
 }
 
-static void run_forgetful(void *arg)
+static void run_forgetful(void *)
 {
-    (void)arg;
     bool judged = false; // no: malloc is a sanitizer's, or valgrind's
     for (int i = 0; i < 40; i++) {
         struct process *p = start_node("takes memory");
@@ -622,23 +601,20 @@ static void run_forgetful(void *arg)
 
 // --- Marks ------------------------------------------------------------------
 
-static void run_lucky(void *arg)
+static void run_lucky(void *)
 {
-    (void)arg;
     thread_yield();
     if (strtoull(getenv("LAB_SEED"), NULL, 0) % 3 == 0)
         world_mark("luck");
 }
 
-static void run_unlucky(void *arg)
+static void run_unlucky(void *)
 {
-    (void)arg;
     thread_yield();
 }
 
-static void run_stuck(void *arg)
+static void run_stuck(void *)
 {
-    (void)arg;
     thread_yield();
     if (strtoull(getenv("LAB_SEED"), NULL, 0) % 2 == 0)
         world_stuck("as half of them are");

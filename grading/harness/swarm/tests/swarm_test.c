@@ -90,11 +90,10 @@ static bool is_idle(void *arg, const char *client)
 
 // Begins a call. It ignores `ticks`: an echo clerk does not retry, so a long
 // deadline would be useless.
-static bool begin(void *arg, const char *client, int ticks)
+static bool begin(void *arg, const char *client, [[maybe_unused]] int ticks)
 {
     static const struct rpc_method say = {&echo__clerk__descriptor, "Say"};
     struct caller *caller = arg;
-    (void)ticks;
     Echo__ClerkSay request = ECHO__CLERK_SAY__INIT;
     request.text = "hello";
     request.timeout_ms = (uint32_t)(CALL_TICKS * cluster_tick_ms());
@@ -111,9 +110,8 @@ static void step(void *arg)
         begin(arg, caller->name, CALL_TICKS);
 }
 
-static uint64_t answered(void *arg, const char *client)
+static uint64_t answered(void *arg, [[maybe_unused]] const char *client)
 {
-    (void)client;
     return ((const struct caller *)arg)->answered;
 }
 
@@ -304,18 +302,16 @@ struct fading {
     bool has_faded;
 };
 
-static bool is_always_idle(void *arg, const char *client)
+static bool is_always_idle(void *, [[maybe_unused]] const char *client)
 {
-    (void)arg;
-    (void)client;
     return true;
 }
 
-static bool begin_fading(void *arg, const char *client, int ticks)
+static bool begin_fading(void *arg, const char *client,
+                         [[maybe_unused]] int ticks)
 {
     struct fading *service = arg;
     int i = client[1] - '1'; // "c1" is 0, and "c2" is 1
-    (void)ticks;
     if (!service->has_faded || ++service->begun[i] % service->rarity[i] == 0)
         service->answered[i]++;
     return true;
@@ -360,9 +356,8 @@ static void victim_starves(struct cluster *c)
 }
 
 // Declares two guarantees that some seeds must check, and checks only one.
-static void victim_skips_a_check(struct cluster *c)
+static void victim_skips_a_check(struct cluster *)
 {
-    (void)c;
     swarm_demands("one bound");
     swarm_demands("another bound");
     swarm_has_checked("one bound");
@@ -420,9 +415,8 @@ static void expect_of_seeds(int seeds, const char *name, int wanted,
 // The two victims list each kind of fault in their `marks`, where "deed kill"
 // means that a run has killed a node. bin/sim runs a test with many seeds, and
 // fails it if no seed reaches one of its marks.
-static void every_kind_occurs(struct cluster *c)
+static void every_kind_occurs(struct cluster *)
 {
-    (void)c;
     expect_of_seeds(MANY_SEEDS, "meets every kind", 0, "0 failed");
     expect_of_seeds(SEEDS, "meets the extra kinds", 0, "0 failed");
 }
@@ -430,52 +424,45 @@ static void every_kind_occurs(struct cluster *c)
 // Pins the total number of faults in the *published* seeds, which grading uses.
 // bin/sim prints it as "deed". Almost any change of a kind's weight, or of the
 // order of draws, changes it.
-static void published_seeds_stay(struct cluster *c)
+static void published_seeds_stay(struct cluster *)
 {
-    (void)c;
     expect_of_seeds(SEEDS, "is published", 0, " 5102 deed,");
 }
 
 // bin/sim reports an unchecked guarantee as a failure only from 150 seeds on.
-static void a_missed_check_fails(struct cluster *c)
+static void a_missed_check_fails(struct cluster *)
 {
-    (void)c;
     expect_of_seeds(MANY_SEEDS, "skips a check", 1,
                     "150 of 150 seeds checked: one bound\nFAILED     0 of 150 "
                     "seeds checked: another bound");
 }
 
-static void a_low_rate_fails(struct cluster *c)
+static void a_low_rate_fails(struct cluster *)
 {
-    (void)c;
     expect_failure("stays slow", "the rate has not recovered");
     expect_failure("starves", "c2 starves");
 }
 
-static void a_stall_fails(struct cluster *c)
+static void a_stall_fails(struct cluster *)
 {
-    (void)c;
     expect_failure("stalls", "this fault lasts: pause s1");
 }
 
-static void too_much_traffic_fails(struct cluster *c)
+static void too_much_traffic_fails(struct cluster *)
 {
-    (void)c;
     expect_failure("sends too much", "calls from c2 to s1");
 }
 
 #ifndef WITH_SANITIZER // with one, memory is not measured
-static void too_much_memory_fails(struct cluster *c)
+static void too_much_memory_fails(struct cluster *)
 {
-    (void)c;
     expect_failure("needs memory", "in memory");
 }
 #endif
 
 // A *retired* test has been replaced, and stays only for its saved traces.
-static void a_retired_test_needs_its_whole_name(struct cluster *c)
+static void a_retired_test_needs_its_whole_name(struct cluster *)
 {
-    (void)c;
     static char output[OUTPUT_MAX];
     run_victims("", "is retired", output);
     ck_assert_msg(strstr(output, "the victim ran") == NULL, "%.2000s", output);

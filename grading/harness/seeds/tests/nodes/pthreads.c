@@ -312,9 +312,8 @@ static void *take_turn(void *number)
 
 // Wakes the main thread twice: through `turn` with a POSIX condition, and then
 // through counts[0] with a C11 condition.
-static int signal_both(void *arg)
+static int signal_both(void *)
 {
-    (void)arg;
     pthread_mutex_lock(&mutex);
     turn = 1;
     pthread_cond_signal(&changed);
