@@ -25,6 +25,7 @@
 #ifndef GRADING_LINEAR_MODEL_H
 #define GRADING_LINEAR_MODEL_H
 
+#include <stdbool.h> // users compile models with any C compiler
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

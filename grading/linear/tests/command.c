@@ -101,7 +101,8 @@ char *compile_model(const char *name)
 {
     char *file = xasprintf("%s/%s.so", getenv("TMPDIR"), name);
     char *command = xasprintf(
-        "cc -shared -fPIC -I. -o '%s' grading/linear/examples/models/%s.c",
+        "$(grading/make/compiler) -std=gnu17 -shared -fPIC -I. -o '%s' "
+        "grading/linear/examples/models/%s.c",
         file, name);
     ck_assert_int_eq(system(command), 0);
     free(command);
