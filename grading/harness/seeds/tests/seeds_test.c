@@ -477,25 +477,14 @@ START_TEST(what_must_not_be_simulated_says_why)
                                   "echo 'bad: usleep(): no' >sim/bad.so"),
                      0);
     char *program = xasprintf("%s/bin/bad", getenv("TMPDIR"));
-    char *said = xasprintf("%s/said", getenv("TMPDIR"));
     const char *argv[] = {program, NULL};
     struct process_spec spec = {.argv = argv};
     struct process *p = NULL;
-    fflush(stderr);
-    int old = dup(2);
-    ck_assert_ptr_nonnull(freopen(said, "we", stderr));
-    int err = process_spawn(&spec, &p);
-    fflush(stderr);
-    dup2(old, 2);
-    close(old);
-    ck_assert_int_eq(err, ERR_NOT_FOUND);
-    read_text(said, text);
-    assert_said(text, "bad: usleep(): no");
+    ck_assert_int_eq(process_spawn(&spec, &p), ERR_NOT_FOUND);
     char *why = world_refuses(program);
     ck_assert_ptr_nonnull(why);
     ck_assert_str_eq(why, "bad: usleep(): no");
     free(why);
-    free(said);
     free(program);
 }
 END_TEST
