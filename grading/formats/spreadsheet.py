@@ -4,17 +4,15 @@ Excel alone saves CSV in four ways: UTF-8 with a byte order mark, UTF-16 with
 tabs, the Windows code page, and semicolons where the decimal sign is a comma.
 All four are accepted. For other files, the error says how to save them.
 """
-import contextlib
 import csv
 import functools
 import io
-import math
 import os
 import re
 import sys
 import typing
 
-import charset_normalizer
+from bs4.dammit import UnicodeDammit
 
 from grading.formats import translations
 from grading.support.errors import Fatal
@@ -23,11 +21,8 @@ from grading.support.text import clean
 SAVE_AS = 'save it as "CSV UTF-8 (comma delimited)"'
 SAVE_TEXT = "save it as text in UTF-8"  # for files other than tables
 WORKBOOKS = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")  # .xlsx and .ods; .xls
-# The first of these that fits is used. The library's own ranking is made for prose: it
-# takes a short table with one accent for Chinese, or for Windows-1252.
-ENCODINGS = ["utf_8", "utf_16", "cp1252"]
-# Without a byte order mark: by the position of the zero in the first character.
-UNMARKED_UTF_16 = {0: ["utf_16_be"], 1: ["utf_16_le"]}
+LEGACY = "windows-1252"
+ENCODINGS = ("utf-8", "utf-16le", "utf-16be", LEGACY)  # any other is a guess
 CONTROL = re.compile(r"[\0-\x08\x0b\x0c\x0e-\x1f]")
 DELIMITERS = ",;\t"
 HEADER_LINES_MAX = 20  # people put a title above a table
@@ -54,50 +49,25 @@ def mention(remark: str) -> None:
         print(clean(remark), file=sys.stderr)
 
 
-def text_and_encoding(data: bytes) -> tuple[str, str]:
-    """Both are empty if no encoding fits."""
-    encodings = UNMARKED_UTF_16.get(data[:2].find(0), ENCODINGS)
-    if encodings is ENCODINGS:
-        with contextlib.suppress(UnicodeDecodeError):  # the library is far slower
-            return data.decode("utf_8_sig"), "utf_8"
-    matches = charset_normalizer.from_bytes(
-        data, cp_isolation=encodings, threshold=math.inf, preemptive_behaviour=False
-    )
-    match = min(matches, key=lambda each: encodings.index(each.encoding), default=None)
-    return ("", "") if match is None else (str(match), match.encoding)
-
-
 @functools.lru_cache(maxsize=64)  # a command reads most files several times
 def text_and_remark(path: str, data: bytes, advice: str) -> tuple[str, str]:
     if data.startswith(WORKBOOKS):
         kind = "a CSV file" if advice == SAVE_AS else "text"
         raise Fatal(f"{path} is a workbook or a zip file, not {kind}: {advice}")
-    text, encoding = text_and_encoding(data)
-    if not encoding or CONTROL.search(text):
+    decoded = UnicodeDammit(data, user_encodings=["utf-8", LEGACY])
+    text, encoding = decoded.unicode_markup or "", decoded.original_encoding
+    if CONTROL.search(text) or (text and encoding not in ENCODINGS):
         raise Fatal(
             f"{path} is truncated, or is not text in UTF-8, UTF-16 or Windows-1252: "
             f"{advice}"
         )
     text = text.replace("\r\n", "\n").replace("\r", "\n")
-    if encoding != "cp1252":
+    if encoding != LEGACY:
         return text, ""
-    refuse_mixture(path, data, advice)
     return text, (
         f"{path} is not UTF-8 and was read as Windows-1252; if accents look wrong, "
         f"{advice}"
     )
-
-
-def refuse_mixture(path: str, data: bytes, advice: str) -> None:
-    """Raises Fatal if a file is mostly UTF-8, since no encoding reads all of it."""
-    mixed = data.decode(errors="surrogateescape")
-    wrong = [i for i, c in enumerate(mixed) if "\udc80" <= c <= "\udcff"]
-    if sum(c > "\x7f" for c in mixed) > 2 * len(wrong):
-        line = mixed.count("\n", 0, wrong[0]) + 1
-        raise Fatal(
-            f"{path}:{line}: this line is not UTF-8, unlike other "
-            f"lines: retype its accents and {advice}"
-        )
 
 
 def split(

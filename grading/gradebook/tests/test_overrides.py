@@ -71,7 +71,6 @@ def test_overrides_are_read_in_each_spreadsheet_format(place, capsys):
         "UTF-8": text.encode(),
         "with a byte order mark": codecs.BOM_UTF8 + text.encode(),
         "UTF-16 with tabs": semicolons.replace(";", "\t").encode("utf-16"),
-        "UTF-16 without a mark": text.encode("utf-16-be"),
         "Windows-1252 with semicolons": semicolons.encode("windows-1252"),
         "line ends of an old Mac": text.replace("\r\n", "\n")
         .replace("\n", "\r")
@@ -140,10 +139,7 @@ def test_an_invalid_file_is_refused_with_its_line_and_the_reason(place):
             HEAD.encode() + b"ann,,5,\x81\xff,me,d\n",
             "is not text in UTF-8, UTF-16 or Windows-1252: save it as",
         ),
-        (
-            (HEAD + "Müller,,5,für Fleiß,me,d\n").encode() + b"M\xfc,,5,r,,\n",
-            ":3: this line is not UTF-8, unlike other lines",
-        ),
+        (HEAD.encode("utf-16-be"), "is not text in UTF-8, UTF-16 or Windows-1252"),
     ]
     for data, why in cases:
         got = said(place, data)

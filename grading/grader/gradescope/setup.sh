@@ -3,9 +3,9 @@
 # installs what students need and compiles the handout.
 set -eu
 cd "${AUTOGRADER:-/autograder}/source"
-if ! make --version || ! /usr/bin/python3 -c 'import charset_normalizer, tomli, yaml'; then
+if ! make --version || ! /usr/bin/python3 -c 'import bs4, tomli, yaml'; then
     apt-get update
-    apt-get install -y make python3 python3-charset-normalizer python3-tomli python3-yaml
+    apt-get install -y make python3 python3-bs4 python3-tomli python3-yaml
 fi
 # With this micromamba, make installs GCC if the image's is too old.
 chmod +x tools/micromamba

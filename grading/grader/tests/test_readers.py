@@ -5,6 +5,7 @@ import io
 import os
 import subprocess
 
+import bs4
 import pytest
 import yaml
 from hypothesis import example, given
@@ -61,7 +62,7 @@ def test_a_malformed_entry_is_named_and_spares_the_others(capsys, junk):
 
 @pytest.mark.parametrize(
     "module, package",
-    [("yaml", "python3-yaml"), ("charset_normalizer", "python3-charset-normalizer")],
+    [("yaml", "python3-yaml"), ("bs4", "python3-bs4")],
 )
 def test_a_missing_library_is_named_in_one_line(tmp_path, module, package):
     (tmp_path / f"{module}.py").write_text("raise ModuleNotFoundError(name=__name__)")
@@ -76,7 +77,7 @@ def test_a_missing_library_is_named_in_one_line(tmp_path, module, package):
 
 
 @pytest.mark.skipif(
-    not spreadsheet.charset_normalizer.__file__.startswith("/usr/lib/python3/"),
+    not bs4.__file__.startswith("/usr/lib/python3/"),
     reason="needs Debian's packages",
 )
 def test_another_python_in_the_path_is_not_started(tmp_path):
@@ -85,9 +86,7 @@ def test_another_python_in_the_path_is_not_started(tmp_path):
     subprocess.run([f"{TOP}/grading/grade", "--help"], env=environment, check=True)
 
 
-@pytest.mark.parametrize(
-    "encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "cp1252"]
-)
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
 @pytest.mark.parametrize("name", ["Müller", "Zoë", "Ääkkönen", "½", "coding: cp1252 é"])
 def test_a_short_file_with_an_accent_is_read(name, encoding):
     text = f"Name\n{name}\n"
