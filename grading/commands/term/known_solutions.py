@@ -91,7 +91,8 @@ def in_todays_format(directory: Path) -> Iterator[Term]:
 
 
 def last_submissions(term: Term) -> dict[str, results.Result]:
-    """Returns each student's last work on each lab, by its path in a later term."""
+    """Returns each student's last work on each lab, by its path in a later term. That
+    path has a number instead of the student's name."""
     last = {}
     for deadline in term.deadlines:  # the earliest comes first
         graded = attempts.load(deadline.directory, deadline.lab_number).graded
@@ -100,9 +101,11 @@ def last_submissions(term: Term) -> dict[str, results.Result]:
                 authors = tuple(sorted(result.keys)) or (result.name,)
                 last[deadline.lab.name, authors] = result
     month = f"{term.deadlines[0].due:%Y-%m}"  # tells the students of two terms apart
+    # The order of the hashes says nothing about the authors.
+    by_hash = sorted(last.items(), key=lambda item: item[1].hash)
     return {
-        f"{KNOWN_SOLUTIONS}/{lab}/{month}-{result.name}": results.complete(result)
-        for (lab, _authors), result in last.items()
+        f"{KNOWN_SOLUTIONS}/{lab}/{month}-{number}": results.complete(result)
+        for number, ((lab, _authors), result) in enumerate(by_hash, 1)
     }
 
 

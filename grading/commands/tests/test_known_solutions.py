@@ -83,5 +83,5 @@ def test_the_next_term_gets_the_solutions_and_the_last_submissions(term):
     place = Path(term.place, "next/known-solutions/1")
     assert {
         str(path.relative_to(place)): path.read_text() for path in place.rglob("*.c")
-    } == {"mit/job.c": "public", f"2020-10-submission_2/{WC}": "// last"}
+    } == {"mit/job.c": "public", f"2020-10-1/{WC}": "// last"}
     assert term.files() == before
