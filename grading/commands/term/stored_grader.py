@@ -38,9 +38,10 @@ def as_toml(value: object) -> str:
 
 def common_settings(term: Term, edition: Edition) -> bytes:
     """Returns the term's course.toml without the keys that the edition's stored grader
-    may not know, and does not need: the late rules of single deadlines, and each
-    finding_cap if its release has no such cap."""
+    may not know, and does not need: the late rules, and each finding_cap
+    if its release has no such cap."""
     settings = parse_toml(term.path).values
+    settings.pop("late", None)
     for lab in settings["lab"].values():
         if edition.finding_cap is None:
             lab.pop("finding_cap", None)
