@@ -10,6 +10,7 @@ import argparse
 import os
 
 from grading.commands import (
+    answers,
     confirm,
     directories,
     export,
@@ -22,6 +23,7 @@ from grading.commands import (
 )
 from grading.gradebook.ledger.term_ledger import CommandInputs
 from grading.gradebook.records import grading_dir
+from grading.gradebook.settings import term_settings
 from grading.grader.intake.lab_releases import Lab, Releases
 from grading.grader.judging import scheduler
 from grading.grader.sandbox import solutions
@@ -58,8 +60,24 @@ def run_export(
     outside a term."""
     prepare_directory(directory, args)
     inputs = CommandInputs(args.roster, directory, args.action)
+    term = term_settings.find_term(directory)
+    given = answers.parse(
+        args.answer,
+        ["export", args.name, args.format],
+        term,
+        roster=args.roster,
+        column=args.column,
+        out=None if term else directory,
+    )
     return export.export(
-        directory, args.lab, args.format, args.column, term_lab, inputs, args.reveal
+        directory,
+        args.lab,
+        args.format,
+        args.column,
+        term_lab,
+        inputs,
+        args.reveal,
+        given,
     )
 
 

@@ -9,83 +9,48 @@ and then tells the instructor which grades were withheld and how to settle them.
 A Book has the deadline's grades, and `column` is always the value of --column.
 """
 import contextlib
-import functools
 import os
 import typing
 from collections.abc import Iterable, Iterator
+from pathlib import Path
 
-from grading.commands import next_step, remedies, report, to_type
+from grading.commands import answers, next_step, remedies, report, to_type
+from grading.commands.answers import Answers
 from grading.commands.similarity import export_for_similarity
 from grading.commands.term import layout
 from grading.gradebook.exports import feedback, lms_import, report_paths, report_zip
-from grading.gradebook.exports.export_history import SET_ASIDE, ExportHistory
 from grading.gradebook.exports.github import export_github
-from grading.gradebook.exports.grade_column import (
-    find_grade_column,
-    is_ungraded_attempt,
-)
 from grading.gradebook.exports.gradescope import export_gradescope
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.exports.junit import export_junit
-from grading.gradebook.exports.lms_import import TERM_TOTAL
+from grading.gradebook.exports.lms_import import TERM_TOTAL, ImportFile
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
 from grading.gradebook.records import grading_dir
 from grading.gradebook.reports import changes, class_remarks, doubts, shown_grades
+from grading.gradebook.scoring.points import format_number
 from grading.grader.intake.lab_releases import Lab
+from grading.support import edits
 from grading.support.errors import Fatal
 
 # The systems that import points, reports or both. A dict keeps their order.
 LMS_FORMATS = dict.fromkeys([*IMPORT_FORMATS, *report_paths.REPORT_SYSTEMS])
-
-
-def export_to_lms(
-    lms_name: str,
-    directory: str,
-    book: Book,
-    column: str = "",
-    histories: list[ExportHistory] | None = None,
-) -> list[str]:
-    """Writes the points and reports that an LMS imports. `histories` comes from
-    recording(); without it, the export is recorded at once."""
-    paths = []
-    if lms_name in IMPORT_FORMATS:
-        history = lms_import.write_import_file(lms_name, directory, book, column)
-        if histories is None:
-            history.save()
-        else:
-            histories.append(history)
-        paths.append(lms_import.import_file_path(lms_name, directory))
-    if lms_name in report_paths.REPORT_SYSTEMS:
-        paths += report_zip.write_report_zip(lms_name, directory, book)
-    return paths
-
-
 # By format: a function that takes the grading directory and the book, writes files, and
 # returns their paths.
-EXPORTERS: dict[str, typing.Callable[..., list[str]]] = {
-    **{name: functools.partial(export_to_lms, name) for name in LMS_FORMATS},
+TOOL_EXPORTERS: dict[str, typing.Callable[[str, Book], list[str]]] = {
     "gradescope": export_gradescope,
     "junit": export_junit,
     "github": export_github,
-    "similar": export_for_similarity,
 }
-
-
-@contextlib.contextmanager
-def recording() -> Iterator[list[ExportHistory]]:
-    """Yields a list for the histories of a command's import files, and saves them if
-    the block succeeds."""
-    histories: list[ExportHistory] = []
-    yield histories
-    for history in histories:
-        history.save()
+FORMATS = [*LMS_FORMATS, *TOOL_EXPORTERS, "similar"]
+SET_ASIDE = ".outdated"  # ends the name of an import file after a refused export
 
 
 def set_aside(lms_name: str, directory: str) -> list[str]:
     """Renames an import file that must not be imported any more. Returns a line that
     says so, or [] if there is no such file."""
     path = lms_import.import_file_path(lms_name, directory)
+    edits.move_edited(directory, [os.path.relpath(path, directory)])
     if lms_name not in IMPORT_FORMATS or not os.path.exists(path):
         return []
     os.replace(path, path + SET_ASIDE)
@@ -102,14 +67,15 @@ def checking(format_name: str, directories: Iterable[str]) -> Iterator[None]:
         raise Fatal("\n".join([str(error), *lines])) from None
 
 
-def check_request(format_name: str, column: str) -> None:
+def check_request(format_name: str, column: str, given: Answers) -> None:
     """Raises Fatal if the command line is wrong."""
-    if format_name not in EXPORTERS:
+    if format_name not in FORMATS:
         raise Fatal(
-            f"export {format_name}: unknown format; choose from {', '.join(EXPORTERS)}"
+            f"export {format_name}: unknown format; choose from {', '.join(FORMATS)}"
         )
-    if column and format_name not in IMPORT_FORMATS:
-        raise Fatal(f"--column applies only to {', '.join(IMPORT_FORMATS)}")
+    if (column or given.are_given) and format_name not in IMPORT_FORMATS:
+        option = "--column" if column else "--answer"
+        raise Fatal(f"{option} applies only to {', '.join(IMPORT_FORMATS)}")
 
 
 def check_decision_files(book: Book) -> None:
@@ -126,18 +92,44 @@ def check_decision_files(book: Book) -> None:
             raise Fatal("\n".join(warnings))
 
 
-def check_roster_is_new(book: Book, lms_name: str, column: str = "") -> None:
-    """Raises Fatal if an import could put old points over grades that were typed in."""
-    if lms_name in IMPORT_FORMATS and lms_import.is_roster_old(lms_name, book, column):
-        raise Fatal(
-            f"lab {book.name}: the roster is older than the last export, so an import "
-            "would overwrite grades that were entered since then: "
-            f"{IMPORT_FORMATS[lms_name].how_to_download} again, and pass it with "
-            "--roster"
-        )
+def check_unedited(book: Book) -> None:
+    """Raises Fatal while there is an edited copy of a generated file, whose changes the
+    export would lack."""
+    directories = [book.directory]
+    if book.deadline:
+        directories.append(str(book.deadline.term.directory))
+    for directory in directories:
+        edits.move_edited(directory)
+    lines = [
+        f"{path} has your edits of a generated file, which change no grade: enter "
+        "them in overrides.csv, and delete this copy"
+        for directory in directories
+        for path in edits.kept_files(directory)
+    ]
+    if lines:
+        raise Fatal("\n".join(lines))
 
 
-def check_can_export(book: Book, format_name: str, column: str = "") -> None:
+def check_scales(import_file: ImportFile) -> None:
+    """Raises Fatal if a change of a total may be meant on either of two scales."""
+    book = import_file.book
+    maximums = [format_number(import_file.lms_maximum), format_number(book.maximum)]
+    if maximums[0] in ("", maximums[1]):
+        return
+    lines = []
+    for decision in book.inputs.decisions.all if book.inputs else ():
+        if decision.kind == "override" and decision.value.lacks_scale:
+            amount = f"{decision.value.amount:g}"
+            on_lms, on_lab = (f'"{amount} of {maximum}"' for maximum in maximums)
+            lines.append(
+                f'{decision.location}: points "{amount}": write {on_lms} for the '
+                f"LMS's scale, or {on_lab} for the lab's"
+            )
+    if lines:
+        raise Fatal("\n".join(lines))
+
+
+def check_can_export(book: Book, format_name: str) -> None:
     """Raises Fatal if the export cannot be written."""
     if format_name != "similar":
         check_decision_files(book)
@@ -146,14 +138,34 @@ def check_can_export(book: Book, format_name: str, column: str = "") -> None:
             f"lab {book.lab} was not graded into {book.directory}: no student's work "
             "has results there; grade it, or resume an interrupted grading"
         )
+    if format_name != "similar":
+        check_unedited(book)
     if format_name == "github" and len({result.label for result, _ in book.scored}) > 1:
         raise Fatal(
             f"export github: {book.directory} has several submissions, and a workflow "
             "would show them all: grade one into a directory of its own, with --out"
         )
-    if format_name in IMPORT_FORMATS:
-        # This raises Fatal if the roster or its column cannot be used.
-        find_grade_column(IMPORT_FORMATS[format_name], book, column)
+
+
+def fill_in(import_file: ImportFile, choices: answers.Choices) -> None:
+    """Builds an import file in memory, once its last file is settled."""
+    import_file.merge_class()
+    choices.apply(import_file)
+    import_file.add_rows()
+
+
+def checked_import_file(
+    book: Book, lms_name: str, column: str, given: Answers
+) -> ImportFile:
+    """Returns one deadline's import file, or raises Fatal."""
+    import_file = ImportFile(lms_name, book, column)
+    choices = answers.Choices(given, [import_file])
+    check_scales(import_file)
+    answers.settle_last_files([import_file], given)
+    fill_in(import_file, choices)
+    choices.check_all_used()
+    answers.check_rosters_are_new([import_file], given)
+    return import_file
 
 
 def print_paths(paths: list[str]) -> None:
@@ -181,9 +193,10 @@ def remarks_after_export(book: Book, format_name: str) -> list[str]:
     or may be late."""
     lines = []
     if format_name in LMS_FORMATS:
-        # `lms_conflicts` has the roster's cells that contradict our grades.
         awaiting_grading = [
-            uid for uid, cell in book.lms_conflicts.items() if is_ungraded_attempt(cell)
+            uid
+            for uid, doubt in book.lms_doubts.items()
+            if doubt == lms_import.UNGRADED_WORK
         ]
         # Each of these facts, such as "excused: Ann", is printed only the first time.
         facts = class_remarks.facts_about_students(book, awaiting_grading)
@@ -194,32 +207,44 @@ def remarks_after_export(book: Book, format_name: str) -> list[str]:
     return lines
 
 
+def print_remarks(import_file: ImportFile) -> None:
+    feedback.print_remark(import_file.column.creation_notice or import_file.headline())
+    for message in import_file.warnings():
+        feedback.print_remark(message)
+    answers.print_differences(import_file)
+
+
+def write_import_file(import_file: ImportFile) -> str:
+    """Writes the file, and returns its path. The caller records the export when nothing
+    else can fail, so that a failed one can be repeated."""
+    directory = import_file.book.directory
+    name = os.path.relpath(import_file.path, directory)
+    edits.write(directory, {name: import_file.contents()})
+    Path(import_file.path + SET_ASIDE).unlink(missing_ok=True)
+    lms_name = import_file.lms_name
+    shown_grades.record_questions(directory, lms_name, import_file.has_questions)
+    return import_file.path
+
+
 def write_export(
-    book: Book,
-    format_name: str,
-    column: str = "",
-    term_lab: Lab | None = None,
-    histories: list[ExportHistory] | None = None,
-) -> list[str]:
-    """Writes the files of one format, prints the outcome, and returns their paths."""
-    if format_name == "similar":
-        paths = export_for_similarity(book.directory, book, term_lab)
-        print_paths(paths)
-        return paths
-    if format_name in LMS_FORMATS:
-        paths = export_to_lms(format_name, book.directory, book, column, histories)
-    else:
-        paths = EXPORTERS[format_name](book.directory, book)
-    print_outcome(book, format_name, column, paths)
-    return paths
-
-
-def print_outcome(book: Book, format_name: str, column: str, paths: list[str]) -> None:
-    """Prints the exported files, the remarks on the class, and the remedies."""
+    book: Book, format_name: str, import_file: ImportFile | None, has_zip: bool = True
+) -> next_step.ExportOutcome:
+    """Writes the files of one format, and prints the outcome and the remedies."""
+    if import_file:
+        print_remarks(import_file)
+    paths = []
+    if format_name in TOOL_EXPORTERS:
+        paths = TOOL_EXPORTERS[format_name](book.directory, book)
+    elif has_zip and format_name in report_paths.REPORT_SYSTEMS:
+        # This comes first, since it must see whether export/ was deleted.
+        paths = report_zip.write_report_zip(format_name, book.directory, book)
+    if import_file:
+        paths.insert(0, write_import_file(import_file))
     print_paths(paths)
     for line in remarks_after_export(book, format_name):
         feedback.print_remark(to_type.with_program(line))
-    remedies.print_remedies(book, format_name, column)
+    remedies.print_remedies(book, import_file.lms_maximum if import_file else None)
+    return next_step.ExportOutcome(book, paths, import_file)
 
 
 def export(
@@ -230,6 +255,7 @@ def export(
     term_lab: Lab | None = None,
     inputs: CommandInputs = CommandInputs(),
     reveal: str | None = None,
+    given: Answers | None = None,
 ) -> next_step.ExportOutcome:
     """Runs `grade export`, which also rewrites the reports.
 
@@ -237,14 +263,25 @@ def export(
     inputs: has the roster from the command line.
     reveal: what reports show of hidden tests; None keeps the setting.
     """
-    check_request(format_name, column)
-    with grading_dir.lock_for_writing(directory), recording() as histories:
+    given = given or Answers(["export", lab, format_name])
+    check_request(format_name, column, given)
+    with grading_dir.lock_for_writing(directory):
         with checking(format_name, [directory]):
             ledger = Ledger(directory, inputs)
             book = ledger.book(directory, lab)
-            check_can_export(book, format_name, column)
-            check_roster_is_new(book, format_name, column)
+            check_can_export(book, format_name)
+            import_file = None
+            if format_name in IMPORT_FORMATS:
+                import_file = checked_import_file(book, format_name, column, given)
         report.publish(ledger, book, reveal)
-        paths = write_export(book, format_name, column, term_lab, histories)
+        if format_name == "similar":
+            paths = export_for_similarity(directory, book, term_lab)
+            print_paths(paths)
+            outcome = next_step.ExportOutcome(book, paths)
+        else:
+            outcome = write_export(book, format_name, import_file)
         changes.announce_deadline(book, format_name)
-    return next_step.ExportOutcome(book, paths)
+        if import_file:
+            answers.print_commands([import_file], given)
+            import_file.record.save(import_file.roster)
+    return outcome

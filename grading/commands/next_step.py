@@ -33,6 +33,7 @@ class ExportOutcome(typing.NamedTuple):
 
     book: Book
     paths: list[str]  # of the files that were written
+    import_file: lms_import.ImportFile | None = None
 
 
 def detect_lms(directories: list[str]) -> str:
@@ -78,7 +79,8 @@ def export_command(lab: str, lms_name: str, deadline: Deadline | None) -> str:
 def after_report(directory: str, lab: str, deadline: Deadline | None = None) -> None:
     """Prints the next step after a command has written a directory's reports. Outside a
     term, it prints nothing unless the LMS is known."""
-    grades = shown_grades.load(directory).grades
+    shown = shown_grades.load(directory)
+    grades = shown.grades
     directories = [directory]
     if deadline:
         directories.append(str(deadline.term.directory))
@@ -93,16 +95,19 @@ def after_report(directory: str, lab: str, deadline: Deadline | None = None) -> 
         print(f"next, to settle {plural(withheld, 'withheld grade')}: {command}")
     elif needs_export(directory, lms_name):
         print(f"next: {command}")
+    elif shown_grades.QUESTIONS in shown.remarks:
+        print(f"next, to settle the grades that differ in the LMS: {command}")
     else:
         print(f"the exported points are up to date; for changed reports: {command}")
 
 
-def has_unsettled_grades(book: Book) -> bool:
-    """Returns whether a grade was typed into the LMS, or a grade of the roster's
-    students is withheld."""
-    roster = book.people.current_roster
-    uids = book.grades.keys() & (roster.rows if roster else ())
-    return bool(book.lms_conflicts) or any(book.grades[uid].doubt for uid in uids)
+def has_unsettled_grades(export: ExportOutcome) -> bool:
+    """Returns whether a student of the roster waits for the instructor."""
+    if export.import_file:
+        return export.import_file.is_unsettled
+    grades, roster = export.book.grades, export.book.people.current_roster
+    uids = grades.keys() & (roster.rows if roster else ())
+    return any(grades[uid].doubt for uid in uids)
 
 
 def upload_steps(
@@ -110,7 +115,7 @@ def upload_steps(
 ) -> list[str]:
     """Returns the instructor's steps for uploading the exported files to the LMS."""
     imports, zips = [], []
-    for book, paths in exports:
+    for book, paths, _import_file in exports:
         names = [os.path.relpath(path, base_dir) for path in paths]
         zips += [name for name in names if name.endswith(".zip")]
         if book.exported_uids:
@@ -132,11 +137,12 @@ def after_export(lms_name: str, base_dir: str, exports: list[ExportOutcome]) -> 
     if lms_name not in (*IMPORT_FORMATS, *report_paths.REPORT_SYSTEMS):
         return
     steps = upload_steps(lms_name, base_dir, exports)
-    if any(has_unsettled_grades(export.book) for export in exports):
+    if any(map(has_unsettled_grades, exports)):
         steps.append("settle the withheld grades")
-    for book, paths in exports:
-        was_skipped = not paths and lms_name in IMPORT_FORMATS
-        if was_skipped and needs_export(book.directory, lms_name):
+    for book, paths, import_file in exports:
+        if paths or not import_file:
+            continue
+        if import_file.has_questions or needs_export(book.directory, lms_name):
             command = export_command(book.name, lms_name, book.deadline)
             steps.append(f"with a fresh worksheet, run {command}")
     feedback.print_remark(

@@ -24,8 +24,6 @@ from typing import NamedTuple
 from grading.commands import to_type
 from grading.formats import spreadsheet
 from grading.gradebook.exports import feedback
-from grading.gradebook.exports.grade_column import find_grade_column, parse_number
-from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.ledger import disputes, late_file, point_files
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.lists.roster_file import WHO_FILE
@@ -60,7 +58,6 @@ EXTENSION_DOUBTS = (
     doubts.EXTENSION_UNKNOWN,
 )
 AS_IN_LMS = "as in the LMS"  # the reason in an override that adopts the LMS's grade
-EXCUSED_IN_LMS = "EX"  # Canvas's cell for an excused student
 DECIMALS = 4  # of scaled points; enough to scale them back to the LMS's value
 
 
@@ -126,38 +123,20 @@ def adopt_lms_grade_row(book: Book, grade: Grade, amount: str, source: str) -> C
     return set_points_row(purpose, name_of_student(book, grade), amount, AS_IN_LMS)
 
 
-def meaning_rows(book: Book, grade: Grade, doubt: Doubt) -> Iterator[CsvRow]:
+def meaning_rows(
+    book: Book, grade: Grade, doubt: Doubt, lms_maximum: float | None
+) -> Iterator[CsvRow]:
     """Yields a row for each total that a student's overrides may mean."""
+    scale = ""
+    if lms_maximum not in (None, book.maximum):
+        scale = f" of {format_amount(book.maximum)}"
     for meaning in doubt.meanings:
         yield set_points_row(
             "to choose one total for each student",
             name_of_student(book, grade),
-            format_amount(meaning.total),
+            format_amount(meaning.total) + scale,
             meaning.reason,
         )
-
-
-def typed_grade_rows(
-    book: Book, grade: Grade, lms_maximum: float | None
-) -> Iterator[CsvRow]:
-    """Yields the row that adopts a grade that was typed into the LMS, if there is
-    one."""
-    # The student's cell in the roster, if it contradicts our grade.
-    cell = book.lms_conflicts.get(grade.person.uid, "")
-    if cell == EXCUSED_IN_LMS:
-        row = adopt_lms_grade_row(book, grade, "", "the excuse in the LMS")
-        yield row._replace(cells=row.cells | {"action": "excuse"})
-    typed = parse_number(cell)
-    if typed is None:
-        return
-    score = grade.score
-    if score is None:  # any other student's score has the lab's maximum
-        _, score = book.scored[0]
-    lab_maximum = score.maximum
-    total = typed * lab_maximum / lms_maximum if lms_maximum else typed
-    if total <= lab_maximum:
-        amount = format_amount(total)
-        yield adopt_lms_grade_row(book, grade, amount, f"the {cell} in the LMS")
 
 
 def rows_for_doubt(
@@ -208,9 +187,8 @@ def all_rows(book: Book, lms_maximum: float | None) -> Iterator[CsvRow]:
     for grade in book.grades.values():
         for doubt in grade.doubts:
             yield from rows_for_doubt(book, grade, doubt, lms_maximum)
-            yield from meaning_rows(book, grade, doubt)
+            yield from meaning_rows(book, grade, doubt, lms_maximum)
         yield from incomplete_part_rows(book, grade)
-        yield from typed_grade_rows(book, grade, lms_maximum)
 
 
 # --- writing rows ------------------------------------------------------------
@@ -297,14 +275,6 @@ def confirm_remedies(book: Book) -> Iterator[Remedy]:
 # --- printing ----------------------------------------------------------------
 
 
-def find_lms_maximum(book: Book, format_name: str, column: str) -> float | None:
-    """Returns the maximum of the lab's column in the LMS, or None if it is unknown."""
-    if format_name not in IMPORT_FORMATS:
-        return None
-    grade_column = find_grade_column(IMPORT_FORMATS[format_name], book, column)
-    return next(filter(None, map(grade_column.maximum, grade_column.rows)), None)
-
-
 def print_confirmable_doubts(book: Book) -> None:
     """Prints the doubts that the `confirm` commands of print_remedies() would settle.
     An export that writes a file has named them already."""
@@ -319,10 +289,9 @@ def print_confirmable_doubts(book: Book) -> None:
         )
 
 
-def print_remedies(book: Book, format_name: str, column: str) -> None:
-    """Prints the remedies after an export in this format, with this value of --column.
-    The lines to paste are never wrapped."""
-    rows = row_remedies(book, find_lms_maximum(book, format_name, column))
+def print_remedies(book: Book, lms_maximum: float | None) -> None:
+    """Prints the remedies after an export. The lines to paste are never wrapped."""
+    rows = row_remedies(book, lms_maximum)
     remedies = list(dict.fromkeys([*rows, *confirm_remedies(book)]))
     printed = remedies
     if terminal.is_too_long(len(remedies)):

@@ -13,14 +13,13 @@ import dataclasses
 import os
 import typing
 
-from grading.support import terminal
+from grading.support import edits, terminal
 from grading.support.errors import Fatal
 from grading.support.text import clean
 from grading.grader import recording
 from grading.grader.intake.intake import Submission
 from grading.grader.intake.lab_releases import Lab
 from grading.grader.judging import judge
-from grading.support.storage import write_changed
 from grading.gradebook.records import attempts, grading_dir
 from grading.commands import regrade, to_type
 from grading.results import results
@@ -170,8 +169,8 @@ def publish(ledger: Ledger, whole: Book, reveal: str | None = None) -> Book:
     whole.reveal = reveal or whole.reveal
     stamped = Stamps(out)
     page_files.write_all(whole, stamped)
-    write_changed(f"{out}/index.html", index.render_class_page(whole))
-    write_changed(f"{out}/gradebook.csv", gradebook_csv.render_gradebook(whole))
+    edits.write(out, {"index.html": index.render_class_page(whole),
+                      "gradebook.csv": gradebook_csv.render_gradebook(whole)})
     results_json.write(whole, stamped)
     stamped.save()
     return whole

@@ -170,6 +170,13 @@ COLUMN = Argument(
     default="",
     help="the gradebook column that gets the points, if it lacks the lab's name",
 )
+ANSWER = Argument(
+    "--answer",
+    action="append",
+    default=[],
+    help="answer a question of the last export: imported, not-imported, keep=STUDENT "
+    "or replace=STUDENT, with '*' for all. You may repeat this option",
+)
 UPGRADE = Argument(
     "--upgrade",
     action="store_true",
@@ -285,7 +292,7 @@ COMMANDS = {
                 "roster. gradescope, junit and github write test results. "
                 "similar writes the code for the similarity checker Dolos",
             ),
-            *(COLUMN, ROSTER, REVEAL),
+            *(COLUMN, ROSTER, ANSWER, REVEAL),
         ),
     ),
     "confirm": Command(
@@ -439,7 +446,7 @@ TERM_COMMANDS = {
             COLUMN.with_settings(
                 help='the column for the total (default: "Lab total")'
             ),
-            *(ROSTER, TERM),
+            *(ROSTER, ANSWER, TERM),
         ),
     ),
     "gradescope": Command(

@@ -28,7 +28,7 @@ from grading.gradebook.records.journal import Journal
 from grading.gradebook.reports import changes, page_files, shown_grades, stamps
 from grading.gradebook.settings import term_settings
 from grading.results import results
-from grading.support import terminal
+from grading.support import edits, terminal
 from grading.support.errors import Fatal
 from grading.support.text import plural
 
@@ -173,6 +173,7 @@ def remove_reports(book: Book) -> None:
     if reported_lab == lab:
         announce_no_grades(book)
         page_files.remove_others(directory, set())  # removes all pages
+        edits.move_edited(directory)
         for name in REPORT_FILES:
             with contextlib.suppress(FileNotFoundError):
                 os.remove(f"{directory}/{name}")

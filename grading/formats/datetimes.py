@@ -20,6 +20,7 @@ import zoneinfo
 from grading.formats import translations
 from grading.support.errors import Fatal
 
+NEAR = datetime.timedelta(days=60)  # an upload or extension, to its due date
 MONTHS = """january february march april may june july august september october
     november december""".split()
 WEEKDAYS = "monday tuesday wednesday thursday friday saturday sunday".split()
@@ -291,6 +292,19 @@ def day_is_first(texts: typing.Iterable[str]) -> bool | None:
         if pair and (int(pair[1]) > 12) != (int(pair[2]) > 12)
     }
     return found.pop() if len(found) == 1 else None
+
+
+def day_is_first_near(text: str, near: datetime.datetime | None) -> bool | None:
+    """Returns the order of day and month that alone puts a date such as 11/2/2026 close
+    to `near`. Returns None if both orders do, or neither."""
+    if near is None:
+        return None
+    orders = []
+    for day_first in True, False:
+        time = moment(text, near.tzinfo, day_first)
+        if time is not None and abs(time - near) <= NEAR:
+            orders.append(day_first)
+    return orders[0] if len(orders) == 1 else None
 
 
 def said(when: datetime.datetime) -> str:

@@ -76,10 +76,13 @@ class Person:
         return {kind for kind, keys in self.ids.items() if key in keys}
 
     def fits(self, called: str) -> bool:
-        """Matches a name; Moodle may prefix a group, or hide the name."""
+        """Matches a name; Moodle may prefix a group, or hide the name. A file's name
+        may have lost all letters but those of ASCII, as in "mllereva"."""
         if not self.names or is_hidden(called):
             return True
         written = "".join(letters(called))
+        if written in spellings(self.name.encode("ascii", "ignore").decode()):
+            return True
         return any(written.endswith(spelling) for spelling in self.names)
 
 

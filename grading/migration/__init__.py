@@ -14,7 +14,8 @@ version 11.0, there was no such file.
     journal_events.py     events and fields that today's journal does not have
     worksheets.py         Moodle worksheets that an earlier version has accepted
     shown_file.py         shown.json up to 9.0
-    export_histories.py   unordered records of exports
+    export_histories.py   the record of exports up to 12.0, in export/
+    unmarked_rosters.py   rosters in UTF-16 without a byte order mark, up to 12.0
     overrides_file.py     overrides.csv up to 8.0, with override_rows.py
     steps_files.py        a stored release's steps.txt, which stays unchanged on disk
 

@@ -58,6 +58,12 @@ class Rewriter:
             self._replace_one(name, data)
         unfinished.unlink(missing_ok=True)
 
+    def keep_copies(self, *names: str) -> None:
+        """Backs up files that a later command may replace."""
+        for name in names:
+            if data := self.read(name):
+                self._back_up(name, data)
+
     def finish(self) -> None:
         """Completes the change that a killed command has begun, if there is one."""
         if texts := read_json(f"{self.directory}/{UNFINISHED}"):

@@ -17,6 +17,7 @@ from grading.migration import (
     result_files,
     shown_file,
     state_files,
+    unmarked_rosters,
     worksheets,
 )
 from grading.migration.rewriter import UNFINISHED, Rewriter
@@ -90,24 +91,29 @@ def run_steps(rewriters: list[Rewriter]) -> None:
     for rewriter in rewriters:
         rewriter.finish()
     course_toml.migrate(rewriters[0])
+    for rewriter in rewriters:
+        if is_older(rewriter.directory):
+            unmarked_rosters.migrate(rewriter)
     state_files.migrate(rewriters)
     older = [rewriter for rewriter in rewriters if is_older(rewriter.directory)]
+    unnumbered = [each for each in older if not grading_dir.format_of(each.directory)]
     # It loads the grader, which most commands do not need.
     from grading.migration import results_v1
 
-    for rewriter in older:
+    for rewriter in unnumbered:
         results_v1.migrate(rewriter)
         result_files.migrate(rewriter)
         shown_file.migrate(rewriter)
-        export_histories.migrate(rewriter)
         journal_events.migrate(rewriter)
     # These steps read all journals of the term, with today's gradebook.
     for rewriter in rewriters:
         if not is_deadline(rewriter.directory):
             continue
-        if rewriter in older:
+        if rewriter in unnumbered:
             worksheets.migrate(rewriter)
         overrides_file.migrate(rewriter)
     for rewriter in older:
+        export_histories.migrate(rewriter)
         if not rewriter.refusal:
+            rewriter.keep_copies("gradebook.csv", "term.csv")  # they may have edits
             grading_dir.record_format(rewriter.directory)

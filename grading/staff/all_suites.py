@@ -30,7 +30,7 @@ GRADER = "the grading script"
 SLOW_FILES = {
     "grading/grader/tests": "added_files archives forms gradescope readers",
     "grading/gradebook/tests": "canvas_lateness decisions doubts earlier_terms journal"
-    " moodle_files printed_output spreadsheets terminal withdraw",
+    " export_merge moodle_files printed_output spreadsheets terminal withdraw",
 }
 
 

@@ -58,7 +58,9 @@ def check_files(term: Term) -> None:
 
 
 def check_decisions(term: Term) -> None:
-    """Raises Fatal for a decision file that has errors, or that no deadline reads."""
+    """Raises Fatal for a late rule without effect, and for a decision file that has
+    errors, or that no deadline reads."""
+    term.check_late_rules()
     directories = {Path(deadline.directory) for deadline in term.deadlines}
     # Of the instructor's CSV files, only the roster may be for the whole term.
     names = sorted(set(term_ledger.INSTRUCTOR_FILES) - {"roster.csv"})

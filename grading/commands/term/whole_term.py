@@ -9,13 +9,15 @@ roster, called a worksheet.
 """
 import os
 from argparse import Namespace
+from typing import NamedTuple
 
-from grading.commands import export, next_step, remedies, report, to_type
+from grading.commands import answers, export, next_step, remedies, report, to_type
+from grading.commands.answers import Answers
 from grading.commands.term import deadline_commands
 from grading.commands.term.opening import table_of
-from grading.gradebook.exports import feedback, lms_import, report_paths, term_reports
-from grading.gradebook.exports.export_history import ExportHistory
+from grading.gradebook.exports import feedback, report_paths, term_reports
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
+from grading.gradebook.exports.lms_import import ImportFile
 from grading.gradebook.exports.term_table import TermTable
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import CommandInputs, Ledger
@@ -112,87 +114,138 @@ def refuse_worksheet_of_a_lab(ledger: Ledger) -> None:
         )
 
 
-def export_deadline(
-    book: Book, lms_name: str, histories: list[ExportHistory]
-) -> next_step.ExportOutcome:
-    """Exports one deadline for `term export`.
+class TermFiles(NamedTuple):
+    """The import files of `term export`, before they are written."""
 
-    That command gets no fresh Moodle worksheet for the deadline, so it has two limits.
-    If an earlier export has used the stored worksheet, the worksheet lacks later
-    grades, and no file is written. And since groups may have changed after any
-    worksheet was saved, the reports of groups are never written.
-    """
-    has_worksheet = IMPORT_FORMATS[lms_name].is_worksheet
-    if has_worksheet and lms_import.is_roster_old(lms_name, book):
-        # This finds the typed grades, which withhold their students' totals.
-        lms_import.build_import_file(lms_name, book.directory, book)
-        remedies.print_confirmable_doubts(book)
-        remedies.print_remedies(book, lms_name, column="")
-        changes.announce_deadline(book)
-        if next_step.needs_export(book.directory, lms_name):
-            terminal.say(*export.set_aside(lms_name, book.directory))
-        return next_step.ExportOutcome(book, [])
-    if has_worksheet and report_paths.is_moodle_group_work(book):
-        histories.append(lms_import.write_import_file(lms_name, book.directory, book))
-        paths = [lms_import.import_file_path(lms_name, book.directory)]
+    deadlines: list[ImportFile]
+    # Those of `deadlines` that need a fresh Moodle worksheet, which this command cannot
+    # be given. They are not written, and only show which grades the total must use.
+    outdated: list[ImportFile]
+    total: ImportFile | None
+
+    @property
+    def to_write(self) -> list[ImportFile]:
+        files = [file for file in self.deadlines if file not in self.outdated]
+        return files + [self.total] if self.total else files
+
+
+def needs_fresh_worksheet(import_file: ImportFile) -> bool:
+    if not import_file.lms.is_worksheet:
+        return False
+    return import_file.has_used_roster or import_file.last_file.is_missing
+
+
+def checked_files(
+    table: TermTable, lms_name: str, args: Namespace, given: Answers
+) -> TermFiles:
+    """Builds all import files, or raises Fatal if any of them cannot be exported."""
+    refuse_worksheet_of_a_lab(table.ledger)
+    deadlines = []
+    for book in table.books.values():
+        export.check_can_export(book, lms_name)
+        deadlines.append(ImportFile(lms_name, book))
+        export.check_scales(deadlines[-1])
+    files = TermFiles(deadlines, list(filter(needs_fresh_worksheet, deadlines)), None)
+    choices = answers.Choices(given, deadlines)
+    has_total = not why_no_total(table, lms_name, args.roster)
+    # One answer covers all files, so the question must name the total's too.
+    totals = [ImportFile(lms_name, table.as_book(), args.column)] if has_total else []
+    answers.settle_last_files(files.to_write + totals, given)
+    for import_file in deadlines:
+        if import_file in files.outdated:
+            import_file.last_file.assume_imported()
+            import_file.merge_class()
+            import_file.add_rows()
+        else:
+            export.fill_in(import_file, choices)
+    if has_total:  # the deadlines' files have changed the table
+        total = ImportFile(lms_name, table.as_book(), args.column)
+        export.check_can_export(total.book, lms_name)
+        answers.settle_last_files([total], given)
+        export.fill_in(total, choices)
+        files = files._replace(total=total)
+    choices.check_all_used()
+    answers.check_rosters_are_new(files.to_write, given)
+    return files
+
+
+def skip_deadline(import_file: ImportFile) -> next_step.ExportOutcome:
+    """Prints what is open in a deadline that needs a fresh worksheet."""
+    book, lms_name = import_file.book, import_file.lms_name
+    book.exported_uids.clear()
+    answers.print_differences(import_file)
+    remedies.print_confirmable_doubts(book)
+    remedies.print_remedies(book, import_file.lms_maximum)
+    changes.announce_deadline(book)
+    if next_step.needs_export(book.directory, lms_name):
+        terminal.say(*export.set_aside(lms_name, book.directory))
+    return next_step.ExportOutcome(book, [], import_file)
+
+
+def export_deadline(import_file: ImportFile) -> next_step.ExportOutcome:
+    """Exports one deadline. Moodle's groups may have changed after a stored worksheet
+    was saved, so their reports are not written."""
+    book, lms_name = import_file.book, import_file.lms_name
+    is_worksheet = import_file.lms.is_worksheet
+    has_zip = not (is_worksheet and report_paths.is_moodle_group_work(book))
+    if not has_zip:
         command = next_step.export_command(book.name, lms_name, book.deadline)
         feedback.print_remark(f"the groups' reports need a fresh worksheet: {command}")
-        export.print_outcome(book, lms_name, column="", paths=paths)
-        changes.announce_deadline(book, exporting=os.path.basename(paths[0]))
-        return next_step.ExportOutcome(book, paths)
-    paths = export.write_export(book, lms_name, histories=histories)
-    changes.announce_deadline(book, exporting=lms_name)
-    return next_step.ExportOutcome(book, paths)
+    outcome = export.write_export(book, lms_name, import_file, has_zip)
+    exporting = lms_name if has_zip else os.path.basename(import_file.path)
+    changes.announce_deadline(book, exporting)
+    return outcome
 
 
-def export_total(
-    term_table: TermTable, lms_name: str, column: str, histories: list[ExportHistory]
-) -> next_step.ExportOutcome:
+def export_total(table: TermTable, import_file: ImportFile) -> next_step.ExportOutcome:
     """Writes the LMS's import file for the term's total, and prints its path."""
-    totals = term_table.as_book()
-    histories.append(
-        lms_import.write_import_file(lms_name, totals.directory, totals, column)
-    )
-    paths = [lms_import.import_file_path(lms_name, totals.directory)]
-    print(*paths)
-    terminal.say(*term_reports.source_lines(term_table))
-    term_reports.publish(term_table, lms_name)
-    return next_step.ExportOutcome(totals, paths)
+    export.print_remarks(import_file)
+    path = export.write_import_file(import_file)
+    print(path)
+    terminal.say(*term_reports.source_lines(table))
+    term_reports.publish(table, import_file.lms_name)
+    return next_step.ExportOutcome(import_file.book, [path], import_file)
 
 
-def checked_table(term: Term, args: Namespace, lms_name: str) -> TermTable:
-    """Returns the term's table, or raises Fatal if any part cannot be exported."""
-    term_table = validated_table(term, args.roster)
-    refuse_worksheet_of_a_lab(term_table.ledger)
-    for book in term_table.books.values():
-        export.check_can_export(book, lms_name)
-        if not IMPORT_FORMATS[lms_name].is_worksheet:  # see export_deadline()
-            export.check_roster_is_new(book, lms_name)
-    if not why_no_total(term_table, lms_name, args.roster):
-        totals = term_table.as_book()
-        export.check_can_export(totals, lms_name, args.column)
-        export.check_roster_is_new(totals, lms_name, args.column)
-    return term_table
+def print_commands(files: TermFiles, given: Answers) -> None:
+    """Prints the commands that answer the questions. On Moodle, a deadline's answers
+    belong to its own export."""
+    together = []
+    for file in files.to_write:
+        if file.lms.is_worksheet and file is not files.total:
+            words = ["export", file.book.name, file.lms_name]
+            answers.print_commands([file], Answers(words, given.term))
+        else:
+            together.append(file)
+    answers.print_commands(together, given)
 
 
 def run_export(term: Term, args: Namespace, lms_name: str) -> int:
     """Exports each graded deadline, and the total once all are graded."""
     if lms_name not in IMPORT_FORMATS:
         raise Fatal(f"term export {lms_name}: choose from " + ", ".join(IMPORT_FORMATS))
+    words = ["term", "export", lms_name]
+    given = answers.parse(
+        args.answer, words, term, roster=args.roster, column=args.column
+    )
     directories = [str(term.directory)]
     directories += [deadline.directory for deadline in term.deadlines]
-    with grading_dir.lock_for_writing(directories[0]), export.recording() as histories:
+    with grading_dir.lock_for_writing(directories[0]):
         with export.checking(lms_name, directories):
-            term_table = checked_table(term, args, lms_name)
+            term_table = validated_table(term, args.roster)
+            files = checked_files(term_table, lms_name, args, given)
         write_all_reports(term_table)
         exports = [
-            export_deadline(book, lms_name, histories)
-            for book in term_table.books.values()
+            skip_deadline(file) if file in files.outdated else export_deadline(file)
+            for file in files.deadlines
         ]
-        if why_not := why_no_total(term_table, lms_name, args.roster):
-            print(why_not)
-            term_reports.publish(term_table)
+        if files.total:
+            exports.append(export_total(term_table, files.total))
         else:
-            exports.append(export_total(term_table, lms_name, args.column, histories))
+            print(why_no_total(term_table, lms_name, args.roster))
+            term_reports.publish(term_table)
+        print_commands(files, given)
+        for file in files.to_write:
+            file.record.save(file.roster)
     next_step.after_export(lms_name, str(term.directory), exports)
     return 0

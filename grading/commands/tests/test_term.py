@@ -15,6 +15,7 @@ import pytest
 
 from grading.commands import doctor
 from grading.commands.term import course_sources, publish
+from grading.gradebook.tests.stored_term import NOT_IMPORTED
 from grading.results import results
 from grading.support import suites, workbench
 from grading.support.errors import Fatal
@@ -62,7 +63,8 @@ def runs():
 
 def hand_out():
     Path("course.toml").write_text(
-        SETTINGS.partition("[lab.2]")[0] + '[lab.1]\ndrop = ["part III"]\n'
+        SETTINGS.partition("[lab.2]")[0]
+        + '[lab.1]\ndrop = ["part III"]\n[late]\npercent_a_day = 10\nfree_days = 1\n'
     )
     workbench.lay({"hidden/1/tilde_test.c": HIDDEN.encode()}, ".")
     grade("term", "handout", "1")
@@ -213,7 +215,7 @@ def unusable_tests(lab):
     assert "words.c" in (out / "index.html").read_text()
     assert "words.c" not in (out / "pages/ann.html").read_text()
     download = shutil.copy("roster.csv", "../canvas.csv")
-    output = grade("export", "1-a", "canvas", "--roster", download)
+    output = grade("export", "1-a", "canvas", "--roster", download, NOT_IMPORTED)
     assert "a hidden test does not build" in output
     (out / "overrides.csv").write_text(
         "student,test,points,reason,by,date\nann,a tilde ends a word,3,r,,\n"

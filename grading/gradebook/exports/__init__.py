@@ -4,8 +4,8 @@
         lms_import.py       the file from which the LMS imports points
         import_formats.py   that file's format in each LMS
         grade_column.py     the roster's column that gets the points
-        roster_cells.py     what the grades in that column mean
-        export_history.py   whether such a grade was exported or typed in
+        merge.py            whether the points may replace a grade in that column
+        export_record.py    what earlier exports have written there
         feedback.py         a student's feedback as plain text
         report_zip.py       the zip from which the LMS hands out reports
         report_paths.py     where each report goes in that zip

@@ -32,6 +32,7 @@ MAXIMUM_IN_TITLE = re.compile(
 # What Brightspace, Blackboard and Canvas add to an assignment's name.
 TITLE_END = r"( Points Grade( <.*>)?|( \[[^\[\]]*:[^\[\]]*\])? ?([(|]\d+\)?)?)"
 CANVAS_ID = re.compile(r" ?\(\d+\)$")  # ends the title of an assignment
+ZERO = "0.00"  # as normalize_cell() writes it
 DECIMAL_COMMA = re.compile(r"\d,\d\d?$")  # as in 37,50
 
 

@@ -1,85 +1,53 @@
-"""Writes the CSV file from which a course system (LMS) imports points.
+"""Builds the CSV file from which a course system (LMS) imports points.
 
 The instructor downloads the roster from the LMS: a table with a row for each student,
 and a column for the lab's grade. The import file consists of rows of that table, with
-the points filled in. Start reading at write_import_file().
+the points filled in. An importer may treat an empty cell as "delete", and any other
+cell overwrites the stored grade. So the file has only the rows that merge.py allows:
 
-Grades entered by hand are never lost. An importer may treat an empty cell as "delete",
-and any other cell overwrites the stored grade. So the file has rows only for students
-whose points change. If the roster has a different grade, that grade is kept, unless
-export_history.py is sure that an earlier export wrote it. A student whose grade is in
-doubt gets no row either, and is named in a remark.
-
-A student's cell has a *value*, which the roster shows, and a *meaning*, which is the
-exported points that the value stands for:
-
-    the cell                           value     meaning
-    shows the exported points          "37.25"   "37.25"
-    is rounded, or has a deduction     "37.00"   "37.25"
-    has a 0 for missing work           "0.00"    ""
-
-RosterCells.value_in(row) and value_of(uid) both return the value, and meaning_of(row)
-returns the meaning.
+    import_file = ImportFile("canvas", book)
+    if import_file.last_file.settle(was_imported=None):
+        import_file.merge_class()
+        import_file.add_rows()
 
 A `uid` identifies a student within the gradebook, and a `student_id` within the LMS.
 
-Read next: import_formats.py, grade_column.py, roster_cells.py.
+Read next: merge.py, export_record.py, import_formats.py, grade_column.py.
 """
 import collections
 import csv
 import html
 import io
-import os
-from pathlib import Path
 
-from grading.formats import people
+from grading.formats import people, submission_names
 from grading.formats.columns import Use, titles
-from grading.gradebook.exports.export_history import (
-    SET_ASIDE,
-    ZERO,
-    ExportHistory,
-    Origin,
-    fingerprint_of,
-)
-from grading.gradebook.exports.feedback import print_remark, worksheet_comment
+from grading.gradebook.exports.export_record import ExportRecord, LastFile
+from grading.gradebook.exports.feedback import worksheet_comment
 from grading.gradebook.exports.grade_column import (
-    GradeColumn,
+    ZERO,
     find_grade_column,
     is_ungraded_attempt,
     normalize_cell,
     parse_number,
     without_status,
 )
-from grading.gradebook.exports.import_formats import (
-    IMPORT_FORMATS,
-    MAXIMUM_ROW_LABEL,
-    ImportFormat,
-)
+from grading.gradebook.exports.import_formats import IMPORT_FORMATS, MAXIMUM_ROW_LABEL
+from grading.gradebook.exports.merge import Cell, Merge, Outcome
 from grading.gradebook.exports.report_paths import lacks_moodle_upload
-from grading.gradebook.exports.roster_cells import RosterCells
 from grading.gradebook.ledger.authors import authors_of, may_be_group
 from grading.gradebook.ledger.book import Book
+from grading.gradebook.records.events import checksum
 from grading.gradebook.reports.class_remarks import name_list
 from grading.gradebook.scoring.doubts import NOT_IN_WORKSHEET
 from grading.gradebook.scoring.grades import Grade
-from grading.gradebook.scoring.points import Score, format_number
+from grading.gradebook.scoring.points import format_number
 from grading.support import terminal
-from grading.support.storage import write_whole
 from grading.support.text import plural
 
 TERM_TOTAL = "total"  # a pseudo-lab for the term's total percentages
-HIDDEN_CELL, EXCUSED_CELL = "N/A", "EX"  # in Canvas's gradebook
+EXCUSED_CELL = "EX"  # in Canvas's gradebook
 
 # Messages that precede a list of students.
-POINTS_KEPT = (
-    "these students keep the different points shown in the roster "
-    "until you empty their cells"
-)
-UNDECIDED = (
-    "an earlier export had the points shown in the roster, but the last one "
-    "did not; in case they were typed back by hand, these students keep them "
-    "until you empty their cells"
-)
 EARLIER_POINTS_STAY = (
     "these students get no points now, but the points of an earlier export stay "
     "in the LMS if they were imported, and may be wrong"
@@ -87,24 +55,11 @@ EARLIER_POINTS_STAY = (
 UNGRADED_WORK = (
     "the roster shows an attempt that is not graded here: grade a new download"
 )
-ZERO_REPLACED = "points replace the 0 that these students had for missing work"
-TAKEN_FOR_DEDUCTION = (
-    "these late students get new points; a lower grade in the roster was taken for "
-    "Canvas's deduction"
-)
-IMPORT_IGNORED = (
-    "Canvas ignores an import that equals its score after the deduction: delete "
-    "these grades in Canvas, and export again with a new gradebook"
-)
-DEDUCTED_TWICE = (
-    "Canvas may have deducted for late work a second time: turn off its late policy, "
-    "or remove the status Late; these students keep the points shown in the roster "
-    "until you empty their cells"
-)
 PENALTY_INCLUDED = (
     "turn off Canvas's late policy, or remove the status Late, before you import these "
     "late students"
 )
+FULL_POINTS = "Canvas deducts from these late students' points if its late policy is on"
 TICK = 'tick "Assign Grades to Each Student Individually"'
 COPIED = (
     "left out (Canvas would copy the points to teammates who have other points or "
@@ -114,297 +69,288 @@ MAY_BE_COPIED = f"if Canvas has a group assignment, {TICK} before you import"
 LOCKED = "the gradebook locks or overrides these grades, so they get no row"
 FORMATTING_LOST = (
     "the import removes the formatting of the comments that were typed for these "
-    "students; to keep it, delete their rows and type the points in"
-)
-HIDDEN = (
-    "Canvas hides these grades (N/A), since the work is not assigned to the students, "
-    "or is anonymous and not posted; they get no row until you empty their cells"
+    "students; to keep it, type their points in, and export again"
 )
 NO_WORK = "without work; give them 0 in the LMS"
 EXCUSED = "excuse them in the LMS too"
 NO_ROW = "the roster has no row: pass another, or drop with `term table`"
+
+# Why a lab's grade cannot go into the term's total yet.
+UNANSWERED = "the LMS has another grade: answer with keep or replace"
+NO_NUMBER = "the LMS keeps a cell without points: enter them there, or excuse it here"
+DEDUCTION_UNKNOWN = (
+    "Canvas may deduct for late work: import the lab's points, and export again with a "
+    "new gradebook"
+)
 
 
 class ImportFile:
     """An import file that is being built: the rows of the students who get points, and
     remarks for the instructor about the other students."""
 
-    def __init__(
-        self, lms: ImportFormat, column: GradeColumn, book: Book, history: ExportHistory
-    ) -> None:
-        assert book.people.current_roster is not None
-        self.lms = lms
-        self.column = column
+    def __init__(self, lms_name: str, book: Book, requested_title: str = "") -> None:
+        """Reads the roster's cells. `requested_title` is the value of --column."""
+        self.lms_name, self.lms = lms_name, IMPORT_FORMATS[lms_name]
         self.book = book
-        self.history = history
-        self.column_history = history.column(column.title)
-        self.cells = RosterCells(lms, column, book, self.column_history)
-        self.roster_rows = book.people.current_roster.rows  # by uid
-        # The uids of the students who have handed in nothing.
+        self.column = find_grade_column(self.lms, book, requested_title)
+        assert book.people.current_roster is not None  # the column is one of it
+        self.roster = book.people.current_roster
+        journal = book.received_attempts.journal
+        self.record = ExportRecord(journal, lms_name, self.column.title)
+        self.id_index = self.column.table.column(*self.lms.id_columns)
+        # By uid, in the roster's order: a copy of the student's row, and its cell.
+        self.roster_rows = {uid: self._copy_of_row(uid) for uid in self.roster.rows}
+        self.cells = {uid: self._cell_in(row) for uid, row in self.roster_rows.items()}
+        self.last_file = LastFile(list(self.cells.values()))
+        # Whether an export of these students' points came after the roster arrived.
+        self.has_used_roster = (
+            self.roster.event.time <= self.record.roster_time
+            and any(cell.record.rows for cell in self.cells.values())
+        )
         self.without_work = {person.uid for person in book.students_without_work}
-        # By participant number: each student's last cell in an earlier roster, unless
-        # an export may have replaced it since.
-        self.listed_by_number = {
-            people.number_of(id_): cell
-            for id_, cell in self.column_history.last_listed.items()
-            if self.column_history.last_exported(id_) in ("", cell)
-        }
+        self.merges: dict[str, Merge] = {}  # by uid, for the students with points
+        self.outcomes: dict[str, Outcome] = {}  # of these merges
         self.rows: list[list[str]] = []  # of the import file
-        self.new_rows: dict[str, tuple[list[str], str]] = {}  # by uid, with the points
-        self.unchanged_count = 0  # the number of students who need no row
-        # By uid: the points that the LMS has after the import.
-        self.points_after_import: dict[str, str] = {}
         # By message: the names of the students whom it is about.
         self.remarks: dict[str, list[str]] = collections.defaultdict(list)
-        # Pairs of the lab's maximum and the column's.
-        self.scales: set[tuple[float, float]] = set()
 
-    def add_class(self) -> None:
-        """Adds a row or remarks for each student, in the order of the roster, and
-        records the result in the history."""
-        for uid in sorted(self.book.grades, key=self._position):
-            self._add_student(self.book.grades[uid])
-        if self.lms.copies_to_teammates:
-            self._protect_teammates()
-        for uid, (row, points) in self.new_rows.items():
-            self._warn_of_change(self.book.grades[uid], row, points)
-            row[self.column.index] = points
-            self.rows.append(row)
-            self.book.exported_uids.add(uid)
-        id_by_uid = self.cells.student_ids()
-        self.column_history.add_file(
-            {id_by_uid[uid]: points for uid, points in self.points_after_import.items()}
+    def _copy_of_row(self, uid: str) -> list[str]:
+        row = list(self.column.rows[self.roster.rows[uid].row])
+        row[self.id_index] = people.whole_number(row[self.id_index])
+        return row
+
+    def _cell_in(self, row: list[str]) -> Cell:
+        record = self.record.of(row[self.id_index])
+        shown = normalize_cell(without_status(row[self.column.index]))
+        is_rounded = self.column.shows_rounded(row, record.exported, shown)
+        return Cell(record, shown, is_rounded)
+
+    @property
+    def path(self) -> str:
+        return import_file_path(self.lms_name, self.book.directory)
+
+    @property
+    def lms_maximum(self) -> float | None:
+        return next(filter(None, map(self.column.maximum, self.column.rows)), None)
+
+    @property
+    def has_questions(self) -> bool:
+        return any(outcome.is_open for outcome in self.outcomes.values())
+
+    @property
+    def is_unsettled(self) -> bool:
+        """Whether a student of the roster waits for something that the instructor must
+        do."""
+        grades = self.book.grades
+        return (
+            self.has_questions
+            or not self.remarks.keys().isdisjoint([COPIED, UNGRADED_WORK])
+            or any(grades[uid].doubt for uid in grades.keys() & self.cells.keys())
         )
-        missing = {id_by_uid[uid] for uid in self.without_work & id_by_uid.keys()}
-        self.column_history.without_work = sorted(
-            {*self.column_history.without_work, *missing}
-        )
+
+    def _remark(self, message: str, uid: str, detail: str = "") -> None:
+        """Adds the student to the list of names that follows a message."""
+        name = self.book.people.display_name(self.book.grades[uid].person)
+        self.remarks[message].append(f"{name} ({detail})" if detail else name)
+
+    # --- who has points to export ---
+
+    def merge_class(self) -> None:
+        """Fills `merges`, and adds the remarks on the other students."""
+        for uid, grade in self.book.grades.items():
+            if uid not in self.cells:
+                self._remark_missing_row(uid, grade)
+        for uid, cell in self.cells.items():
+            cell.observe()
+            if uid in self.book.grades:
+                self._merge_student(uid, self.book.grades[uid], cell)
+
+    def _merge_student(self, uid: str, grade: Grade, cell: Cell) -> None:
+        row = self.roster_rows[uid]
+        if uid in self.without_work and is_ungraded_attempt(row[self.column.index]):
+            self._remark(UNGRADED_WORK, uid)
+            self.book.lms_doubts[uid] = UNGRADED_WORK
+        elif grade.doubt or grade.excused:
+            self._leave_out(uid, grade, cell)
+        elif self.roster.rows[uid].status.is_locked:
+            if grade.score:
+                self._remark(LOCKED, uid)
+        elif grade.score or cell.shown:  # the 0 for missing work fills no empty cell
+            self.merges[uid] = self._merge_of(grade, cell, row)
+
+    def _points_of(self, grade: Grade, row: list[str]) -> str:
+        return self.column.format_score(row, grade.score) if grade.score else "0"
+
+    def _merge_of(self, grade: Grade, cell: Cell, row: list[str]) -> Merge:
+        merge = Merge(cell, normalize_cell(self._points_of(grade, row)))
+        if self.lms.has_late_policy:
+            is_late = is_late_in_canvas(grade)
+            merge.is_penalized = is_late and self.book.rules.penalizes_lateness
+            merge.may_deduct = is_late and not merge.is_penalized
+            merge.is_set = any(decision.sets_total for decision in grade.decisions)
+        return merge
+
+    def _remark_doubts(self, uid: str, grade: Grade) -> None:
+        if uid not in self.without_work and not grade.excused:
+            for doubt in grade.doubts:
+                self._remark(f"left out ({doubt.text})", uid)
+
+    def _leave_out(self, uid: str, grade: Grade, cell: Cell) -> None:
+        """Adds the remarks on a student who gets no points, and so no row."""
+        self._remark_doubts(uid, grade)
+        if cell.has_last_export:
+            self._remark(EARLIER_POINTS_STAY, uid, format_number(float(cell.value)))
+
+    def _remark_missing_row(self, uid: str, grade: Grade) -> None:
+        """Warns of a current student who is missing from this deadline's roster, but
+        has or may have work."""
+        if grade.excused or uid not in self.book.people.enrolled_uids:
+            return
+        if grade.score:
+            if not self._is_settled_elsewhere(uid, grade):
+                self._remark(NO_ROW, uid)
+        elif grade.doubt != NOT_IN_WORKSHEET:
+            self._remark_doubts(uid, grade)
+
+    def _is_settled_elsewhere(self, uid: str, grade: Grade) -> bool:
+        """Returns whether an export with another of Moodle's worksheets has dealt with
+        these points. The student is in another section, or has dropped the course."""
+        number = self.book.people.participant_numbers.get(uid)
+        for student_id, record in self.record.cells.items():
+            if people.number_of(student_id) == number:
+                shown = record.listed[0] if record.listed else record.exported
+                merge = self._merge_of(grade, Cell(record, shown), self.column.rows[0])
+                self._note_for_total(uid, merge)
+                is_settled = record.has_arrived and merge.outcome is Outcome.AGREED
+                return is_settled or merge.outcome is Outcome.KEPT
+        return False
+
+    # --- who gets a row ---
+
+    def add_rows(self) -> None:
+        """Adds the rows, and updates the record and the book."""
+        self.outcomes = {uid: merge.outcome for uid, merge in self.merges.items()}
+        held_back = self._protect_teammates()
+        for uid, merge in self.merges.items():
+            self._note_for_total(uid, merge)
+            outcome = self.outcomes[uid]
+            if outcome is Outcome.ROW and uid not in held_back:
+                self._add_row(uid, merge)
+                merge.record_row(self.record.next_file)
+                continue
+            if outcome is Outcome.AGREED and self._needs_row_anyway(uid):
+                self._add_row(uid, merge)
+            merge.record_no_row()
+
+    def _note_for_total(self, uid: str, merge: Merge) -> None:
+        """Records in the book which grade the LMS has, if that may not be ours."""
+        outcome = merge.outcome
+        if outcome.is_open:
+            self.book.lms_doubts[uid] = UNANSWERED
+        elif outcome is Outcome.ROW and merge.may_lose_points:
+            self.book.lms_doubts[uid] = DEDUCTION_UNKNOWN
+        elif outcome is Outcome.KEPT:
+            kept = parse_number(merge.cell.shown)
+            if kept is None:
+                self.book.lms_doubts[uid] = NO_NUMBER
+            else:
+                maximum = self.lms_maximum or self.book.maximum
+                self.book.lms_shares[uid] = kept / maximum
+
+    def _points_after_import(self, uid: str) -> str | None:
+        """Returns None if the LMS will have another grade than ours."""
+        is_ours = self.outcomes.get(uid) in (Outcome.AGREED, Outcome.ROW)
+        return self.merges[uid].points if is_ours else None
 
     def _differs_from_teammates(self, uid: str) -> bool:
         """Returns whether a student's teammate has other points, or none."""
         counted = self.book.grades[uid].counted
-        assert counted is not None
-        team = self.book.people.enrolled_uids.intersection(counted.attempt.members)
+        members = (
+            counted.attempt.members if counted else self.book.people.team_uids(uid)
+        )
+        team = self.book.people.enrolled_uids.intersection(members)
         return any(
-            self.points_after_import.get(member) != self.points_after_import[uid]
+            self._points_after_import(member) != self.merges[uid].points
             for member in team & self.book.grades.keys()
             if not self.book.grades[member].excused
         )
 
-    def _protect_teammates(self) -> None:
-        """Leaves out the rows that Canvas would copy over teammates' grades."""
-        differing = list(filter(self._differs_from_teammates, self.new_rows))
-        as_groups = is_graded_as_groups(self.book)
+    def _protect_teammates(self) -> list[str]:
+        """Returns the students whose rows Canvas would copy over teammates' grades."""
+        as_groups = self.lms.copies_to_teammates and is_graded_as_groups(self.book)
+        if as_groups is False:
+            return []
+        uids = [uid for uid in self.outcomes if self.outcomes[uid] is Outcome.ROW]
+        differing = list(filter(self._differs_from_teammates, uids))
         for uid in differing:
-            if as_groups is None:
-                self._remark(MAY_BE_COPIED, self.book.grades[uid])
-            elif as_groups:
-                self._remark(COPIED, self.book.grades[uid])
-                del self.new_rows[uid], self.points_after_import[uid]
-                self.book.lms_conflicts[uid] = ""  # is unsettled, but was not typed
+            self._remark(COPIED if as_groups else MAY_BE_COPIED, uid)
+        return differing if as_groups else []
 
-    def _position(self, uid: str) -> int:
-        """Returns the index of a student's row in the roster; 0 if there is no row."""
-        return self.roster_rows[uid].row if uid in self.roster_rows else 0
-
-    def _remark(self, message: str, grade: Grade, detail: str = "") -> None:
-        """Adds the student to the list of names that follows a message."""
-        name = self.book.people.display_name(grade.person)
-        self.remarks[message].append(f"{name} ({detail})" if detail else name)
-
-    def _add_student(self, grade: Grade) -> None:
-        """Adds a student's row, or the remark that says why there is none."""
-        uid = grade.person.uid
-        if uid not in self.roster_rows:
-            self._remark_missing_row(grade)
-            return
-        row = self.cells.copy_of_row(uid)
-        if not grade.score or grade.doubt or grade.excused:
-            self._leave_out(grade, row)
-        elif self.roster_rows[uid].status.is_locked:
-            self._remark(LOCKED, grade)
-        else:
-            self._add_points(grade, grade.score, row)
-
-    def _remark_doubts(self, grade: Grade) -> None:
-        """Adds a remark for each doubt that withholds a student's grade."""
-        for doubt in grade.doubts:
-            self._remark(f"left out ({doubt.text})", grade)
-
-    def _remark_missing_row(self, grade: Grade) -> None:
-        """Warns of a current student who is missing from this deadline's roster, but
-        has or may have work."""
-        if grade.excused or grade.person.uid not in self.book.people.enrolled_uids:
-            return
-        if grade.score:
-            if not self._was_seen_in_lms(grade.person.uid, grade.score):
-                self._remark(NO_ROW, grade)
-        elif (
-            grade.doubt != NOT_IN_WORKSHEET
-            and grade.person.uid not in self.without_work
-        ):
-            self._remark_doubts(grade)
-
-    def _was_seen_in_lms(self, uid: str, score: Score) -> bool:
-        """Returns whether another of Moodle's worksheets has shown these points. The
-        student is then in another section, or has dropped the course since."""
-        number = self.book.people.participant_numbers.get(uid, "")
-        if not number or number not in self.listed_by_number:
+    def _needs_row_anyway(self, uid: str) -> bool:
+        """Returns whether a row with unchanged points ends a status such as "Needs
+        Grading", or has a new comment."""
+        row = self.roster_rows[uid]
+        if is_ungraded_attempt(row[self.column.index]):
+            return True
+        index = self.column.table.column(*titles(Use.COMMENT))
+        comment = self._new_comment(uid, row[index]) if index >= 0 else None
+        if comment is None:
             return False
-        points = self.column.format_score(self.column.rows[0], score)
-        return self.listed_by_number[number] == normalize_cell(points)
+        return normalize_cell(comment) != normalize_cell(row[index])
 
-    def _leave_out(self, grade: Grade, row: list[str]) -> None:
-        """Adds the remarks on a student who gets no points, and so no row."""
-        if grade.person.uid in self.without_work:
-            self._check_cell_without_work(grade, row[self.column.index])
-        elif not grade.excused:
-            self._remark_doubts(grade)
-        exported = self._points_left_in_lms(row)
-        if exported:
-            self._remark(EARLIER_POINTS_STAY, grade, exported)
+    def _add_row(self, uid: str, merge: Merge) -> None:
+        row = list(self.roster_rows[uid])
+        row[self.column.index] = self._points_of(self.book.grades[uid], row)
+        index = self.column.table.column(*titles(Use.COMMENT))
+        if index >= 0:
+            row[index] = self._comment_to_import(uid, row[index])
+        self.rows.append(row)
+        self.book.exported_uids.add(uid)
+        if merge.points == ZERO:
+            if self.lms.zero_warning:
+                self._remark(self.lms.zero_warning, uid)
+        elif merge.is_penalized or (merge.may_deduct and merge.is_set):
+            self._remark(PENALTY_INCLUDED, uid)
+        elif merge.may_deduct:
+            self._remark(FULL_POINTS, uid)
 
-    def _check_cell_without_work(self, grade: Grade, cell: str) -> None:
-        """Records a cell that contradicts the 0 of a student without work."""
-        if is_ungraded_attempt(cell):
-            self._remark(UNGRADED_WORK, grade)
-        if cell not in ("", "-") and parse_number(cell) != 0:
-            self.book.lms_conflicts[grade.person.uid] = cell
+    def _new_comment(self, uid: str, old_comment: str) -> str | None:
+        """Returns a student's feedback, or None if a person has typed the old one."""
+        grade, comment = self.book.grades[uid], ""
+        if grade.result and grade.score:
+            replaces_report = lacks_moodle_upload(self.book, grade.result)
+            comment = worksheet_comment(
+                self.book, grade.result, grade.score, replaces_report
+            )
+        ours = [*map(comment_checksum, ["", comment]), *self.cells[uid].record.comments]
+        return comment if comment_checksum(old_comment) in ours else None
 
-    def _points_left_in_lms(self, row: list[str]) -> str:
-        """Returns the points that an earlier export has left in the LMS, or ""."""
-        student_id = self.cells.student_id(row)
-        if self.column_history.origin(student_id) is Origin.BY_HAND:
-            return ""
-        return format_number(parse_number(self.cells.meaning_of(row)))
+    def _comment_to_import(self, uid: str, old_comment: str) -> str:
+        """Returns a row's comment. A typed one stays, but loses its formatting, since
+        the roster has only its plain text."""
+        comment = self._new_comment(uid, old_comment)
+        if comment is None:
+            self._remark(FORMATTING_LOST, uid)
+            return html.escape(old_comment, quote=False)
+        record = self.cells[uid].record
+        record.comments = sorted({*record.comments, comment_checksum(comment)})
+        return comment
 
-    def _record_late_deduction(
-        self, grade: Grade, score: Score, row: list[str], is_in_lms: bool
-    ) -> None:
-        """Records in the book what share of the maximum is left after the LMS has
-        deducted for late work. Records None if the points have not reached the LMS
-        yet."""
-        is_lower = is_in_lms and self.cells.value_in(row) != self.cells.meaning_of(row)
-        shows_deduction = is_lower and self.lms.has_late_policy
-        if shows_deduction or self.cells.may_have_deduction(grade):
-            points_in_cell = parse_number(self.cells.value_in(row)) or 0
-            share = points_in_cell / (self.column.maximum(row) or score.maximum)
-            self.book.lms_late_shares[grade.person.uid] = share if is_in_lms else None
-
-    def _add_points(self, grade: Grade, score: Score, row: list[str]) -> None:
-        """Adds a student's row, unless it would overwrite a grade that was typed in.
-
-        The first case that fits the student's cell decides:
-
-            the cell                                       outcome
-            equals the points only after a deduction       a warning, and no row
-            stands for the points (`is_in_lms`)            _add_row()
-            is empty, or came from an earlier export       _add_row()
-            may have been typed in                         a warning, and no row
-        """
-        student_id, uid = self.cells.student_id(row), grade.person.uid
-        cell = without_status(row[self.column.index])
-        points = self.column.format_score(row, score)
-        origin = self.column_history.origin(student_id)
-        cell_equals_points = self.cells.value_in(row) == normalize_cell(points)
-        # The LMS cannot have deducted anything from 0 points.
-        is_zero = cell_equals_points and normalize_cell(points) == ZERO
-        is_in_lms = is_zero or self.cells.meaning_of(row) == normalize_cell(points)
-        self._record_late_deduction(grade, score, row, is_in_lms)
-        self.scales.add((score.maximum, self.column.maximum(row) or score.maximum))
-        stands_for_other_points = bool(self.cells.meaning_of(row)) and not is_in_lms
-        if cell_equals_points and stands_for_other_points:
-            self._remark(IMPORT_IGNORED, grade, points)
-        elif is_in_lms or origin in (Origin.EMPTY, Origin.EXPORTED):
-            self._add_row(grade, score, row, is_in_lms)
-        else:
-            self._remark_kept(grade, cell, points, origin)
-            self.book.lms_conflicts[uid] = cell
-            return
-        self.points_after_import[uid] = normalize_cell(points)
-
-    def _is_penalized_here(self, grade: Grade) -> bool:
-        """Returns whether a deduction by the LMS would be the second one."""
-        return self.book.rules.penalizes_lateness and self.cells.is_late_in_lms(grade)
-
-    def _remark_kept(
-        self, grade: Grade, cell: str, points: str, origin: Origin
-    ) -> None:
-        """Adds the remark that says why a student's cell is not overwritten."""
-        typed = parse_number(cell)
-        is_lower = typed is not None and typed < (parse_number(points) or 0)
-        if cell == HIDDEN_CELL:
-            self._remark(HIDDEN, grade)
-        elif is_lower and self._is_penalized_here(grade):
-            self._remark(DEDUCTED_TWICE, grade, f"{cell}, not {points}")
-        elif origin is Origin.BY_HAND:
-            self._remark(POINTS_KEPT, grade, f"{cell}, not {points}")
-        else:
-            self._remark(UNDECIDED, grade, f"{cell}, not {points}")
-
-    def _add_row(
-        self, grade: Grade, score: Score, row: list[str], is_in_lms: bool
-    ) -> None:
-        """Adds a student's row, unless the roster has these points (`is_in_lms`) and
-        this comment, and no status such as "Needs Grading"."""
-        is_unchanged = is_in_lms and not is_ungraded_attempt(row[self.column.index])
-        has_new_comment = self._set_comment(grade, score, row, is_unchanged)
-        if is_unchanged and not has_new_comment:
-            self.unchanged_count += 1
-            return
-        self.new_rows[grade.person.uid] = row, self.column.format_score(row, score)
-
-    def _warn_of_change(self, grade: Grade, row: list[str], points: str) -> None:
-        """Warns if the points replace a 0 for missing work or a deduction, or if they
-        are a 0 that the LMS may skip."""
-        cell = self.cells.value_in(row)
-        meaning = self.cells.meaning_of(row)
-        is_zero_for_missing_work = cell != "" and meaning == ""
-        if is_zero_for_missing_work:
-            self._remark(ZERO_REPLACED, grade)
-        elif cell != meaning and self.cells.may_have_deduction(grade):
-            self._remark(TAKEN_FOR_DEDUCTION, grade, format_number(parse_number(cell)))
-        if self._is_penalized_here(grade) and parse_number(points):
-            self._remark(PENALTY_INCLUDED, grade)
-        if self.lms.zero_warning and not parse_number(points):
-            self._remark(self.lms.zero_warning, grade)
-
-    def _set_comment(
-        self, grade: Grade, score: Score, row: list[str], is_unchanged: bool
-    ) -> bool:
-        """Puts the feedback into the row's comment cell, and returns whether that
-        changes the comment.
-
-        A comment that a person has typed stays. Importing the row removes its
-        formatting, though, since the roster has only its plain text.
-        """
-        comment_index = self.column.table.column(*titles(Use.COMMENT))
-        if comment_index < 0 or grade.result is None:
-            return False
-        student_id = self.cells.student_id(row)
-        old_comment = row[comment_index]
-        replaces_report = lacks_moodle_upload(self.book, grade.result)
-        new_comment = worksheet_comment(self.book, grade.result, score, replaces_report)
-        if self.history.accept_comment(student_id, old_comment, new_comment):
-            row[comment_index] = new_comment
-            return normalize_cell(old_comment) != normalize_cell(new_comment)
-        row[comment_index] = html.escape(old_comment, quote=False)
-        if not is_unchanged:
-            self._remark(FORMATTING_LOST, grade)
-        return False
+    # --- the file, and what to say about it ---
 
     def headline(self) -> str:
         """Returns the line that says how many rows the file has, and for which
         column."""
         lab, column = f"lab {self.book.name}", f'the column "{self.column.title}"'
-        scaling = "".join(
-            f", scaled from {format_number(old)} to {format_number(new)}"
-            for old, new in sorted(self.scales)
-            if old != new
-        )
+        scaling = ""
+        if self.lms_maximum not in (None, self.book.maximum):
+            old, new = map(format_number, (self.book.maximum, self.lms_maximum))
+            scaling = f", scaled from {old} to {new}"
         if self.rows:
             return f"{lab}: {plural(len(self.rows), 'row')} for {column}{scaling}"
-        if self.unchanged_count:
+        if self.has_questions:
+            return f"{lab}: no rows for {column} yet"
+        if self.merges.keys() - self.without_work:
             return f"{lab}: no points change in {column}"
         return f"{lab}: the file gives no student any points"
 
@@ -413,14 +359,10 @@ class ImportFile:
         excused = [
             self.book.people.display_name(grade.person)
             for uid, grade in self.book.grades.items()
-            if grade.excused and self.cells.value_of(uid) not in (None, EXCUSED_CELL)
+            if grade.excused and uid in self.cells
+            if self.cells[uid].shown != EXCUSED_CELL
         ]
         messages = name_list(EXCUSED, excused) + self._missing_zero_warnings()
-        if self.book.exported_uids & self.book.lms_late_shares.keys():
-            messages.append(
-                f"late students ({len(self.book.lms_late_shares)}) get their full "
-                "points: Canvas deducts if its late policy is on"
-            )
         for message, names in self.remarks.items():
             messages.append(f"{message}: {terminal.listing(names)}")
         if any(self.column.maximum(row) == 0 for row in self.rows):
@@ -434,9 +376,9 @@ class ImportFile:
         """Returns the messages that name the students without work whose 0 is in doubt,
         or is not in the LMS yet."""
         by_doubt = collections.defaultdict(list)
-        for uid in sorted(self.without_work - self.book.lms_conflicts.keys()):
+        for uid in sorted(self.without_work - self.merges.keys()):
             grade = self.book.grades[uid]
-            if grade.doubt or self.cells.value_of(uid) not in (None, ZERO):
+            if grade.doubt or (uid in self.cells and uid not in self.book.lms_doubts):
                 by_doubt[grade.doubt].append(
                     self.book.people.display_name(grade.person)
                 )
@@ -454,8 +396,7 @@ class ImportFile:
             row = list(column.maximum_row)
         row[0] = MAXIMUM_ROW_LABEL
         if not row[column.index]:
-            maximum = max((score.maximum for _, score in self.book.scored), default=100)
-            row[column.index] = format_number(maximum)
+            row[column.index] = format_number(self.book.maximum)
         return row
 
     def contents(self) -> bytes:
@@ -475,6 +416,19 @@ class ImportFile:
             delimiter = ","
         kept_cells = [[row[index] for index in kept_indexes] for row in rows]
         return encode_csv(kept_cells, delimiter)
+
+
+def comment_checksum(comment: str) -> str:
+    return checksum(normalize_cell(comment).encode())
+
+
+def is_late_in_canvas(grade: Grade) -> bool:
+    """Returns whether Canvas's late policy, if it is on, applies to a student."""
+    if not grade.attempts:
+        return False
+    last_upload = grade.attempts[-1].upload.result
+    is_marked = bool(last_upload.late)
+    return is_marked and submission_names.system_of(last_upload.path) == "Canvas"
 
 
 def is_graded_as_groups(book: Book) -> bool | None:
@@ -512,52 +466,3 @@ def encode_csv(rows: list[list[str]], delimiter: str) -> bytes:
 def import_file_path(lms_name: str, directory: str) -> str:
     """Returns the path of a grading directory's import file for an LMS."""
     return f"{directory}/export/{lms_name}.csv"
-
-
-def build_import_file(
-    lms_name: str, directory: str, book: Book, requested_title: str = ""
-) -> ImportFile:
-    """Returns the import file for an LMS, without writing anything.
-
-    It also records in the book which grades differ in the roster. `requested_title` is
-    the value of --column.
-    """
-    lms = IMPORT_FORMATS[lms_name]
-    roster = book.people.current_roster
-    column = find_grade_column(lms, book, requested_title)
-    assert roster is not None  # find_grade_column() has checked it
-    history = ExportHistory(directory, lms_name, lms.id_columns)
-    import_file = ImportFile(lms, column, book, history)
-    import_file.cells.read_download(fingerprint_of(roster))
-    import_file.add_class()
-    return import_file
-
-
-def is_roster_old(lms_name: str, book: Book, requested_title: str = "") -> bool:
-    """Returns whether the roster is from before an export of its students' points. It
-    then cannot show the grades that were typed over these."""
-    lms, roster = IMPORT_FORMATS[lms_name], book.people.current_roster
-    column = find_grade_column(lms, book, requested_title)
-    history = ExportHistory(book.directory, lms_name, lms.id_columns)
-    exports = history.column(column.title)
-    student_ids = RosterCells(lms, column, book, exports).student_ids().values()
-    if roster is None or set(exports.with_points).isdisjoint(student_ids):
-        return False
-    is_older = roster.event.saved_ns < os.stat(history.path).st_mtime_ns
-    return is_older or fingerprint_of(roster) in exports.download
-
-
-def write_import_file(
-    lms_name: str, directory: str, book: Book, requested_title: str = ""
-) -> ExportHistory:
-    """Writes the import file, and prints the remarks on it. The caller saves the
-    returned history when nothing else can fail, so that a failed export leaves no
-    record and can be repeated."""
-    import_file = build_import_file(lms_name, directory, book, requested_title)
-    print_remark(import_file.column.creation_notice or import_file.headline())
-    for message in import_file.warnings():
-        print_remark(message)
-    path = import_file_path(lms_name, directory)
-    write_whole(path, import_file.contents())
-    Path(path + SET_ASIDE).unlink(missing_ok=True)
-    return import_file.history

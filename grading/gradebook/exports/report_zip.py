@@ -254,7 +254,8 @@ def write_report_zip(lms_name: str, directory: str, book: Book) -> list[str]:
     name_of_all = f"export/{lms_name}-all-reports.zip"
     path = f"{directory}/{name}"
     journal = book.received_attempts.journal
-    is_zip_deleted = not os.path.exists(path)
+    # Deleting all of export/ says nothing about an upload.
+    is_zip_deleted = os.path.isdir(f"{directory}/export") and not os.path.exists(path)
     delivery = DeliveryState(lms_name, journal, is_zip_deleted)
     reports = ReportZip(lms_name, book, delivery)
     print_zip_warnings(reports, f"{directory}/{name_of_all}")

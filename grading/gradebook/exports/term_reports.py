@@ -25,8 +25,7 @@ from grading.gradebook.reports import (
 from grading.gradebook.reports.markup import escaped
 from grading.gradebook.scoring.points import format_number
 from grading.gradebook.settings.term_settings import Deadline
-from grading.support import terminal
-from grading.support.storage import write_whole
+from grading.support import edits, terminal
 
 SOURCES_HEADING = (
     "the total rests on these downloads, and lacks later changes in the LMS:"
@@ -201,7 +200,6 @@ def publish(table: TermTable, exporting: str = "") -> None:
     exporting: the format that is being written from these totals, if any.
     """
     term_dir = str(table.term.directory)
-    write_whole(f"{term_dir}/index.html", html_page(table))
-    write_whole(f"{term_dir}/term.csv", csv_file(table))
+    edits.write(term_dir, {"index.html": html_page(table), "term.csv": csv_file(table)})
     totals = {uid: shown_total(table, row) for uid, row in table.rows.items()}
     changes.announce(term_dir, totals, prefix="total: ", exporting=exporting)

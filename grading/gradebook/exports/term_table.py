@@ -15,22 +15,15 @@ A Book has one deadline's grades, and a uid identifies a student in all books.
 import dataclasses
 
 from grading.formats.people import Person
-from grading.gradebook.exports.grade_column import is_ungraded_attempt
-from grading.gradebook.exports.lms_import import TERM_TOTAL, UNGRADED_WORK
+from grading.gradebook.exports.lms_import import TERM_TOTAL
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.ledger.term_ledger import Ledger
 from grading.gradebook.records.attempts import ReceivedAttempts
-from grading.gradebook.scoring.doubts import OTHER_GRADE
 from grading.gradebook.scoring.grades import Attempt, Doubt, Grade, RatedAttempt
 from grading.gradebook.scoring.points import Score, format_number
 from grading.gradebook.settings.late_rules import LateRules
 from grading.gradebook.settings.term_settings import Term
 from grading.results.results import Result
-
-DEDUCTION_UNKNOWN = (
-    "Canvas may deduct for late work: import the lab's points, and export again with a "
-    "new gradebook; if it has deducted all, set the total to 0"
-)
 
 
 @dataclasses.dataclass
@@ -84,10 +77,7 @@ class TermTable:
         self.books = books
         self.roster = ledger.term_people()
         self.own_free_days, _errors = ledger.own_free_days()  # each book has the errors
-        self.maximums = {  # each graded deadline's maximum points
-            name: max(score.maximum for _, score in book.scored)
-            for name, book in books.items()
-        }
+        self.maximums = {name: book.maximum for name, book in books.items()}
         self.rows = {uid: self._row(person) for uid, person in self._people().items()}
 
     # --- computing the rows ---
@@ -135,8 +125,7 @@ class TermTable:
         """Returns the weighted mean of the percentages, or None if it is unknown. This
         is rule 8 of docs/reference/grading-rules.md.
 
-        If an export has found that Canvas deducted for late work, the reduced points
-        count.
+        If an export has kept another grade in the LMS, that grade counts.
         """
         if not weights or self._is_incomplete(person):
             return None
@@ -145,10 +134,8 @@ class TermTable:
             points = grades[name].final_points
             if points is None:
                 return None
-            # The share of the maximum that Canvas shows after its deduction, if any.
-            lms_share = self.books[name].lms_late_shares.get(person.uid)
-            share = points / self.maximums[name] if lms_share is None else lms_share
-            weighted_sum += weight * share
+            share = points / self.maximums[name]
+            weighted_sum += weight * self.books[name].lms_shares.get(person.uid, share)
         return 100 * weighted_sum / sum(weights.values())
 
     def _is_incomplete(self, person: Person) -> bool:
@@ -215,17 +202,8 @@ class TermTable:
         if doubt := first_doubt_in(row):
             return doubt
         for name in row.weights:
-            book = self.books[name]
-            # The LMS's own grade for the lab, if it contradicts ours.
-            cell = book.lms_conflicts.get(row.person.uid, "")
-            if is_ungraded_attempt(cell):
-                return f"lab {name}: {UNGRADED_WORK}"
-            if cell:
-                fact = f'lab {name}: the roster has "{cell}"'
-                return OTHER_GRADE.format(fact=fact, then="or empty the cell")
-            # None means that Canvas may deduct, but has not got the points yet.
-            if book.lms_late_shares.get(row.person.uid, 0) is None:
-                return f"lab {name}: {DEDUCTION_UNKNOWN}"
+            if doubt := self.books[name].lms_doubts.get(row.person.uid, ""):
+                return f"lab {name}: {doubt}"
         return ""
 
     def as_book(self) -> Book:
@@ -249,7 +227,8 @@ class TermTable:
             total = Grade(row.person, doubts=[Doubt(doubt)] if doubt else [])
             book.grades[uid] = total
             has_work = any(grade.counted for grade in row.grades.values())
-            if not has_work and not total.doubt:
+            is_kept = any(uid in lab.lms_shares for lab in self.books.values())
+            if not (has_work or is_kept or total.doubt):
                 continue
             result = Result(uid, row.person.name, title="Lab total")
             attempt = Attempt(result, label=uid, owners=[uid], members=[uid])

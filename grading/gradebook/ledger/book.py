@@ -99,11 +99,10 @@ class Book:
     # --- an export to the LMS sets these fields ---
 
     exported_uids: set[str] = field(default_factory=set)  # the students in the export
-    # By uid: a grade that the LMS already has, and that conflicts with this book's.
-    lms_conflicts: dict[str, str] = field(default_factory=dict)
-    # By uid, if Canvas applies the late penalty: the share of the maximum that Canvas
-    # shows for late work. None means that Canvas has not received the points yet.
-    lms_late_shares: dict[str, float | None] = field(default_factory=dict)
+    # By uid: the share of the maximum that the LMS has instead of our points.
+    lms_shares: dict[str, float] = field(default_factory=dict)
+    # By uid: why it is unknown which grade the LMS will have.
+    lms_doubts: dict[str, str] = field(default_factory=dict)
 
     # --- filling the book ---
 
@@ -253,6 +252,11 @@ class Book:
         """The deadline's name, such as "1-a". Outside a term, it is the lab's
         number."""
         return self.deadline.name if self.deadline else self.lab
+
+    @property
+    def maximum(self) -> float:
+        """The most points that a student can have."""
+        return max((score.maximum for _, score in self.scored), default=100)
 
     @property
     def term_name(self) -> str:

@@ -66,7 +66,7 @@ class DeadlineReader:
         self.authors_by_label = attribution.assign(self.graded + self.waiting)
 
         book.upload_times = upload_replay.initial_times_of(book)
-        self.parser = TimeParser(book.rules.zone, self._all_time_texts())
+        self.parser = TimeParser(book.rules, self._all_time_texts())
         upload_replay.replay(
             book, self.graded + self.waiting, self.authors_by_label, self.parser
         )

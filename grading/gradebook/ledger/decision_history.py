@@ -136,6 +136,7 @@ class BasisFinder:
         self.journal_names = journal_names  # by uid, for authors who are on no roster
         self.occurrences: collections.Counter[str] = collections.Counter()  # by key
         self.keys: set[str] = set()  # of all entries
+        self.maximum = 0.0
         # The entries that depend on an attempt, each with the attempt that it names.
         self.named_attempts: dict[Decision, Attempt | None] = {}
 
@@ -160,8 +161,10 @@ class BasisFinder:
         if decision.depends_on_attempt:
             self.named_attempts[decision] = named_attempt
 
-    def assign_bases(self) -> None:
-        """Gives each entry its basis, after all have been added."""
+    def assign_bases(self, maximum: float) -> None:
+        """Gives each entry its basis, after all have been added. `maximum` is the
+        deadline's."""
+        self.maximum = maximum
         keys = {decision.key for decision in self.named_attempts}
         # The bases of the entries that are no longer in the files.
         vanished = {
@@ -235,9 +238,10 @@ class BasisFinder:
     def _answered_rows(self, decision: Decision, shown: Facts) -> tuple[str, ...]:
         """Returns the keys of the ambiguous rows that a new entry answers. An answer
         sets the total to one of their meanings (scoring/row_order.py)."""
-        if not decision.sets_total or decision.value.out_of:
+        if not decision.sets_total:
             return ()
-        if format_number(decision.value.amount) not in shown.possible_totals:
+        total = decision.value.amount_of(self.maximum)
+        if format_number(total) not in shown.possible_totals:
             return ()
         return tuple(key for key in shown.ambiguous_rows if key in self.keys)
 

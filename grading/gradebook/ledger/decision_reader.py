@@ -26,6 +26,7 @@ from grading.gradebook.scoring import overrides
 from grading.gradebook.scoring.grades import Attempt, Decision, ManualEntry
 from grading.gradebook.scoring.overrides import Override
 from grading.gradebook.scoring.spelling import normalize
+from grading.gradebook.settings.late_rules import NO_EFFECT
 from grading.results.results import Outcome, Result
 from grading.support.errors import Fatal
 
@@ -75,7 +76,9 @@ class DecisionReader:
         maximums, entries = point_files.read_manual(directory, self.book.deadline)
         for entry in entries:
             self.add_manual(entry)
-        self.basis_finder.assign_bases()
+        tested = [attempt.result for attempt in self.attempts if attempt.result.tests]
+        test_points = sum(test.points for test in tested[0].tests) if tested else 0
+        self.basis_finder.assign_bases(test_points + sum(maximums.values()))
         return maximums
 
     def add(self, decision: Decision, student: str, value: str) -> None:
@@ -167,6 +170,8 @@ class DecisionReader:
             )
             if entry.rule == "attempt":
                 value = self.picked_label(entry, uids)
+            else:
+                self.check_has_effect(entry, uids)
         except Fatal as error:
             self.book.errors.append(str(error))
             return
@@ -178,6 +183,23 @@ class DecisionReader:
                 f"{entry.location}: this extension ends before the class's deadline, "
                 "so it has no effect"
             )
+
+    def check_has_effect(
+        self, entry: late_file.LateEntry, uids: tuple[str, ...]
+    ) -> None:
+        """Raises Fatal for an entry about lateness if the LMS owns lateness. An upload
+        time can still decide which of several attempts is the latest."""
+        deadline = self.book.deadline
+        is_waived = deadline is not None and deadline.term.charges_by_day
+        if self.book.rules.penalizes_lateness or is_waived:
+            return
+        attempts = [
+            attempt
+            for attempt in self.all_attempts
+            if not set(uids).isdisjoint(attempt.members)
+        ]
+        if entry.rule != "uploaded" or len(attempts) < 2:
+            raise Fatal(f'{entry.location}: "{entry.rule}" {NO_EFFECT}')
 
     def picked_label(self, entry: late_file.LateEntry, uids: tuple[str, ...]) -> str:
         """Returns the label of the attempt that an `attempt` entry picks. Raises Fatal

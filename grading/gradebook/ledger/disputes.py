@@ -63,6 +63,10 @@ OTHER_DEADLINE = (
     "the same upload was graded for lab {other}: `withdraw` the wrong download, or "
     "`confirm` one student if one upload counts for both"
 )
+NO_CLASS_DOWNLOAD = (
+    "only single submissions are graded: grade a download of the class, or `confirm` "
+    "one student if there is no other work"
+)
 REVEAL_REMEDY = "reveal the identities in Moodle, and pass a new worksheet to `report`"
 ANONYMOUS_WORK = f"the work is anonymous: {REVEAL_REMEDY}"
 
@@ -187,6 +191,33 @@ def other_deadline_disputes(book: Book, attempts: list[Attempt]) -> Iterator[Dis
         journal = book.people.enrollment.journals[other.directory]
         for label in members_by_label.keys() & labels_in(journal):
             yield from ((uid, doubt) for uid in members_by_label[label])
+
+
+def is_of_class(download: DownloadReceived, from_lms: dict[str, str]) -> bool:
+    """Returns False if the instructor has only named single students' files.
+
+    from_lms: the paths of the attempts that an LMS has named, by label.
+    """
+    if len(download.labels) > len(download.paths):
+        return True
+    paths = [from_lms[label] for label in download.labels if label in from_lms]
+    return len(paths) > 1 or not set(paths).issubset(download.paths)
+
+
+def single_work_disputes(book: Book, attempts: list[Attempt]) -> Iterator[Dispute]:
+    """Yields a doubt for each student without work, until a download of the class shows
+    that there is none."""
+    from_lms = {
+        attempt.label: attempt.result.path
+        for attempt in attempts
+        if not attempt.result.by_hand
+    }
+    downloads = book.received_attempts.arrivals
+    if not attempts or any(is_of_class(each, from_lms) for each in downloads):
+        return
+    with_work = {uid for attempt in attempts for uid in attempt.members}
+    for uid in book.people.enrolled_uids - with_work:
+        yield uid, Doubt(NO_CLASS_DOWNLOAD, evidence=("no download of the class",))
 
 
 def labels_in(journal: Journal) -> set[str]:
@@ -348,6 +379,7 @@ def find(
             *row_disputes(book, attempts),
         ]
     candidates += missing_row_disputes(book, attempts)
+    candidates += single_work_disputes(book, attempts)
     disputes: dict[str, Doubt] = {}
     dismissed = book.history.dismissed_evidence
     for uid, doubt in candidates:

@@ -227,10 +227,17 @@ class LateFileParser:
         allowed = SETTINGS.get(rule, AllowedValues())  # `days` takes any whole number
         return parse_setting(location, cells["rule"], text, allowed)
 
+    def order_of(self, text: str) -> bool | None:
+        """Returns whether a date has the day first, by the file's other dates or else
+        by the due date."""
+        if self.day_first is not None:
+            return self.day_first
+        return datetimes.day_is_first_near(text, self.rules.due)
+
     def parse_upload_time(self, location: str, text: str) -> datetime.datetime:
         """Parses an upload time, which needs both a date and a time of day."""
         zone = self.rules.zone
-        time = datetimes.moment(text, zone, self.day_first)  # None: not understood
+        time = datetimes.moment(text, zone, self.order_of(text))
         # If a time of day can be appended to the text, the text has none.
         with_time_of_day = datetimes.moment(f"{text} 23:59", zone, day_first=True)
         is_bare_date = with_time_of_day is not None
@@ -251,11 +258,11 @@ class LateFileParser:
             datetimes.due_date(text, self.rules.zone, day_first)
             for day_first in (True, False)
         ]
-        return " or ".join(f"{time:%Y-%m-%d %H:%M}" for time in times if time)
+        return " or ".join(f"{time.day} {time:%b %Y %R}" for time in times if time)
 
     def parse_due_date(self, location: str, text: str) -> datetime.datetime:
         """Parses a due date. Without a time of day, it means 23:59."""
-        due = datetimes.due_date(text, self.rules.zone, self.day_first)
+        due = datetimes.due_date(text, self.rules.zone, self.order_of(text))
         if due is not None and due.year in PLAUSIBLE_YEARS:
             return due
         example = self.both_readings(text) or "2026-10-12 23:59"

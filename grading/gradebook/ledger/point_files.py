@@ -130,15 +130,12 @@ def with_points(override: Override, text: str) -> Override:
     """Returns a copy of the override, with the points that the text of its cell
     gives."""
     match = POINTS_CELL.fullmatch(text)
-    # Only an adjustment may be a percentage, and only "set" may use "45 of 100".
-    if override.sign:
-        forbidden_unit, example = "out_of", "10%"
-    else:
-        forbidden_unit, example = "percent", "45 of 100"
-    if match is None or match[forbidden_unit]:
+    # Only an adjustment may be a percentage.
+    if match is None or (match["percent"] and not override.sign):
+        examples = "2.5, 1 of 10 or 10%" if override.sign else "2.5 or 45 of 100"
         raise Fatal(
             f'{override.location}: points "{text}": '
-            f"expected a number such as 2.5 or {example}"
+            f"expected a number such as {examples}"
         )
     amount = parse_number(match["amount"])
     if not match["out_of"]:

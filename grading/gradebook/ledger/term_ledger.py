@@ -53,7 +53,7 @@ from grading.gradebook.records.events import (
 )
 from grading.gradebook.records.journal import Journal
 from grading.gradebook.settings import term_settings
-from grading.gradebook.settings.late_rules import LateRules
+from grading.gradebook.settings.late_rules import NO_EFFECT, LateRules
 from grading.results import results
 from grading.results.results import Result
 from grading.support.errors import Fatal
@@ -351,8 +351,10 @@ class Ledger:
         """Returns the entries that give students more free days, by uid, and an error
         for each entry that cannot be applied."""
         entries = late_file.free_days_entries(self.term) if self.term else []
-        if not entries:
+        if not self.term or not entries:
             return {}, []
+        if not self.term.charges_by_day:
+            return {}, [f'{each.location}: "free days" {NO_EFFECT}' for each in entries]
         return free_days.entries_by_uid(entries, self.term_people())
 
     def _used_free_days(self, book: Book) -> free_days.UsedFreeDays:
@@ -441,6 +443,8 @@ class Ledger:
             received.journal, people.rosters, rules
         )
         book.own_free_days, book.errors = self.own_free_days()
+        for rule in [] if deadline else rules.idle_settings:
+            book.errors.append(f"{directory}/late.csv: {rule} {NO_EFFECT}")
         return DeadlineReader(book, self.read_overrides(directory), late_entries)
 
     def read_overrides(self, directory: str) -> point_files.OverridesFile:

@@ -215,7 +215,7 @@ class UploadMatcher:
         file_times = {}  # by label, as if the server were in the term's zone
         for label, text in self.last_download.file_dates.items():
             date = datetime.datetime.fromisoformat(text)
-            file_times[label] = date.replace(tzinfo=self.parser.zone).timestamp()
+            file_times[label] = date.replace(tzinfo=self.parser.rules.zone).timestamp()
         differences = {}  # by label: how far the file's date is after the row's time
         for uid, row in roster.rows.items():
             time = self.parser.parse(row.time)

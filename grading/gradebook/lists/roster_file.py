@@ -31,6 +31,7 @@ DECISION_FILES = {
     "manual.csv": "",
     WHO_FILE: "student,submission",
 }
+NO_ID = ("-", "?", "0", "n/a", "none")  # what people write for a missing id
 
 
 @dataclasses.dataclass(eq=False)
@@ -91,8 +92,9 @@ def parse(directory: str, event: RosterReceived, data: bytes) -> RosterFile:
 
 def check_new(path: str, data: bytes) -> None:
     """Raises Fatal if a row of a new roster has a cell too many, since its values may
-    be in the wrong columns. A roster that is already stored must still open."""
-    table, _ = parse_cached(path, data)
+    be in the wrong columns, or if two students have one id. A roster that is already
+    stored must still open."""
+    table, students = parse_cached(path, data)
     spreadsheet.mention(table.remark)
     if table.too_wide:
         raise Fatal(
@@ -100,6 +102,23 @@ def check_new(path: str, data: bytes) -> None:
             f'quotation marks around a cell with "{table.delimiter}" in it, or give '
             "the last column a title"
         )
+    check_ids(path, table, students)
+
+
+def check_ids(path: str, table: spreadsheet.Table, students: list[Person]) -> None:
+    """Raises Fatal if two students have the same id in one column."""
+    owners: dict[tuple[str, str], Person] = {}
+    for student in students:
+        ids = [(kind, key) for kind, keys in student.ids.items() for key in keys]
+        for kind, key in sorted(ids):
+            other = owners.setdefault((kind, key), student)
+            if other is not student and key not in NO_ID:
+                line, _ = table.rows[student.row]
+                raise Fatal(
+                    f"{path}:{line}: {student.name} and {other.name} have the "
+                    f'same id "{key}": correct it, or download the roster again, since '
+                    "a spreadsheet program rounds long numbers"
+                )
 
 
 def refuse_decision_file(path: str, table: spreadsheet.Table) -> None:

@@ -154,6 +154,44 @@ class ReportsExported(Event):
 
 
 @dataclasses.dataclass
+class CellRecord:
+    """What is known about one student's cell in the LMS; see exports/merge.py."""
+
+    # For each exported row, oldest first: [the cell before it, the row's points].
+    rows: list[list[str]] = field(default_factory=list)
+    file: int = 0  # numbers the last row's file; 0 if no question about it can arise
+    has_arrived: bool = False  # the last row is known to have been imported
+    replaceable: str | None = None  # the value that a row may replace unasked
+    # [the cell, our points], if they differed at the last export.
+    listed: list[str] = field(default_factory=list)
+    answer: str = ""  # the instructor's, about `listed`
+    comments: list[str] = field(default_factory=list)  # each exported one's checksum
+
+    @property
+    def exported(self) -> str:
+        """The points of the last row, or ""."""
+        return self.rows[-1][1] if self.rows else ""
+
+
+@dataclasses.dataclass
+class PointsExported(Event):
+    """An import file was written for one column of an LMS."""
+
+    system: str  # such as "canvas"
+    column: str  # its title
+    roster_time: float  # the `time` of the RosterReceived that the export has used
+    cells: dict[str, JsonObject]  # each changed CellRecord, by the LMS's student id
+
+    def check(self) -> None:
+        """Also checks the record of each cell."""
+        super().check()
+        for fields in self.cells.values():
+            check_fields(fields, CellRecord)
+            if any(len(row) != 2 for row in fields["rows"]):
+                raise TypeError("rows")
+
+
+@dataclasses.dataclass
 class DownloadWithdrawn(Event):
     """The instructor has run `grade withdraw`."""
 
@@ -170,6 +208,7 @@ CLASS_BY_KIND: dict[str, type[Event]] = {
     "shown": GradesShown,
     "confirmed": DoubtsConfirmed,
     "returned": ReportsExported,
+    "exported": PointsExported,
     "withdrawn": DownloadWithdrawn,
 }
 KIND_BY_CLASS = {event_class: kind for kind, event_class in CLASS_BY_KIND.items()}

@@ -22,7 +22,7 @@ from grading.support.errors import Fatal
 from grading.support.storage import read_json, write_changed, write_whole
 from handout.labs import TOP
 
-FORMAT = 1
+FORMAT = 2
 DEFAULT_PARENT = os.environ.get("GRADE_OUT") or private.default_parent(TOP)
 
 # The directory for which this process is inside lock_for_writing(), if any.

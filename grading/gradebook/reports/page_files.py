@@ -7,7 +7,7 @@ from grading.gradebook.reports import stamps, student_page
 from grading.gradebook.reports.stamps import Stamps
 from grading.gradebook.reports.student_page import Page
 from grading.results import results
-from grading.support.storage import write_changed
+from grading.support import edits
 
 PART = "page"  # a page's only part, in its stamp
 
@@ -38,12 +38,16 @@ def content_of(page: Page, stamped: Stamps) -> bytes:
 
 def write_all(book: Book, stamped: Stamps) -> None:
     """Writes the page of each submission that counts, and removes all others."""
+    pages, checksums = {}, {}  # by name
     for result, score in book.scored:
         page = student_page.page_of(book, result, score)
         checksum = checksum_of(page)
         if not is_stored(page, checksum, stamped):
-            write_changed(stamped.path_of(name_of(page)), student_page.render(page))
-            stamped.record(name_of(page), {PART: checksum})
+            pages[name_of(page)] = student_page.render(page)
+            checksums[name_of(page)] = checksum
+    edits.write(book.directory, pages)
+    for name, checksum in checksums.items():
+        stamped.record(name, {PART: checksum})
     remove_others(book.directory, {result.name for result, _ in book.scored})
 
 
@@ -55,6 +59,7 @@ def remove_others(directory: str, names: set[str]) -> None:
     if not others:
         return
     written = last_reports.Summaries(directory).by_name
+    edits.move_edited(directory, [f"pages/{path.name}" for path in others])
     for path in others:
         if path.stem in written:
-            path.unlink()
+            path.unlink(missing_ok=True)

@@ -32,6 +32,7 @@ from grading.support.storage import write_changed
 
 FILE = "shown.json"
 NO_GRADE = "no grade"  # the points of a student who no longer has a grade
+QUESTIONS = "questions"  # the topic in ShownState.remarks for an export's questions
 DOUBT_KEY = "open"  # the key in ShownGrade.facts for why the grade is withheld
 
 
@@ -118,6 +119,15 @@ def save(directory: str, state: ShownState) -> None:
     """Writes shown.json, if its content has changed."""
     text = json.dumps(state, indent=1, default=vars)
     write_changed(f"{directory}/{FILE}", text.encode())
+
+
+def record_questions(directory: str, lms_name: str, are_open: bool) -> None:
+    """Records whether an export waits for answers. The caller holds the lock."""
+    state = load(directory)
+    state.remarks.pop(QUESTIONS, None)
+    if are_open:
+        state.remarks[QUESTIONS] = [lms_name]
+    save(directory, state)
 
 
 def take_new_facts(directory: str, topic: str, facts: list[StandingFact]) -> list[str]:

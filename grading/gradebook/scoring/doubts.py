@@ -79,9 +79,8 @@ MANUAL_DIFFERS = points.MANUAL_MISSING.format(
 )
 
 # The LMS has a grade that the grader must not overwrite.
-OTHER_GRADE = "{fact}: enter that total or excuse in overrides.csv; {then}"
-LOCKED = OTHER_GRADE.format(
-    fact="Moodle's gradebook locks or overrides the grade",
-    then="once both agree, `confirm`",
+LOCKED = (
+    "Moodle's gradebook locks or overrides the grade: enter that total or excuse in "
+    "overrides.csv; once both agree, `confirm`"
 )
 ALL_LOCKED = "all locked"  # the evidence's id if the whole assignment is locked

@@ -55,7 +55,9 @@ class LatenessChecker:
         if grade.counted.attempt.is_empty:
             if doubt := self.open_extension_doubt(grade):
                 return doubt
-        return self._extension_doubt(grade) if may_be_late(rivals) else None
+        if not self.rules.penalizes_lateness or not may_be_late(rivals):
+            return None
+        return self._extension_doubt(grade)
 
     def _extension_doubt(
         self, grade: Grade, ending_after: datetime.datetime | None = None

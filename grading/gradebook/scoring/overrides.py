@@ -41,12 +41,21 @@ class Override(typing.NamedTuple):
         return not self.sign
 
     @property
+    def lacks_scale(self) -> bool:
+        """Whether it changes the total by a number that depends on the maximum."""
+        return bool(self.amount) and not (self.test or self.out_of or self.is_percent)
+
+    def amount_of(self, maximum: float) -> float:
+        """Returns the amount, with points such as "45 of 100" scaled to `maximum`."""
+        return self.amount * maximum / self.out_of if self.out_of else self.amount
+
+    @property
     def points_text(self) -> str:
         """The override's points as text, such as "6", "-10%" or "45 of 100"."""
         if self.sign == EXCUSED:
             return EXCUSED
         if self.out_of:
-            return f"{self.amount:g} of {self.out_of:g}"
+            return f"{self.sign}{self.amount:g} of {self.out_of:g}"
         unit = "%" if self.is_percent else ""
         return f"{self.sign}{self.amount:g}{unit}"
 
@@ -118,8 +127,7 @@ def fit_to_maximum(override: Override, scope: str, maximum: float) -> Override:
     scope: "test", "part" or "lab", for the error message.
     """
     if override.out_of:
-        scaled = override.amount * maximum / override.out_of
-        return override._replace(amount=scaled, out_of=0)
+        return override._replace(amount=override.amount_of(maximum), out_of=0)
     limit = 100 if override.is_percent else maximum
     if override.amount > limit:
         raise Fatal(

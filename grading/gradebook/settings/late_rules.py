@@ -20,6 +20,11 @@ from typing import NamedTuple
 from grading.support.text import plural
 
 DAY = datetime.timedelta(days=1)
+# Follows the name of a setting or entry.
+NO_EFFECT = (
+    "has no effect, since the grader deducts nothing per late day: remove it, and "
+    "enter it in the LMS; or set percent_a_day, and turn off the LMS's late policy"
+)
 
 
 class AllowedValues(NamedTuple):
@@ -63,6 +68,16 @@ class LateRules:
     def accepts_free_days(self) -> bool:
         """Whether a student who has free days may use any for this deadline."""
         return self.last_day != 0 and self.free_days_limit != 0
+
+    @property
+    def idle_settings(self) -> list[str]:
+        """The settings that reduce a penalty which these rules do not have."""
+        idle = []
+        if self.free_days and not self.percent_a_day:
+            idle.append("free_days")
+        if self.grace_minutes and not self.penalizes_lateness:
+            idle.append("grace_minutes")
+        return idle
 
     def usable_free_days(self, left: int) -> int:
         """Returns how many of the free days that are `left` this deadline may use."""

@@ -24,7 +24,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from grading.formats import datetimes
-from grading.gradebook.settings.late_rules import SETTINGS, LateRules
+from grading.gradebook.settings.late_rules import NO_EFFECT, SETTINGS, LateRules
 from grading.gradebook.settings.toml_table import TomlTable, nearest_hint, parse_toml
 from grading.support.errors import Fatal
 from grading.support.text import clean
@@ -156,6 +156,18 @@ class Term:
     def deadlines_of(self, lab: Assignment) -> list[Deadline]:
         """Returns an assignment's deadlines, earliest first."""
         return [deadline for deadline in self.deadlines if deadline.lab is lab]
+
+    @property
+    def charges_by_day(self) -> bool:
+        """Whether the grader, and so not the LMS, deducts for late days."""
+        all_rules = [self.late_rules, *(each.late_rules for each in self.deadlines)]
+        return any(rules.percent_a_day for rules in all_rules)
+
+    def check_late_rules(self) -> None:
+        """Raises Fatal for a rule that an assignment would promise without effect."""
+        for deadline in [] if self.charges_by_day else self.deadlines:
+            for rule in deadline.late_rules.idle_settings:
+                raise Fatal(f"{self.path}: {deadline.late_keys[rule]} {NO_EFFECT}")
 
     def describe_late_exceptions(self) -> list[str]:
         """Returns a text for each deadline whose late rules differ from the term's."""

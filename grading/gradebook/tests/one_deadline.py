@@ -2,7 +2,7 @@
 import os
 import shutil
 
-from grading.gradebook.tests.stored_term import CANVAS
+from grading.gradebook.tests.stored_term import CANVAS, NOT_IMPORTED
 from grading.support import workbench
 
 CLASS = CANVAS + "Ann Ames,1,901,s,,,,\nBob Birch,2,902,s,,,,\n"
@@ -51,7 +51,7 @@ class Course:
     def exported(self, listed=CLASS, deadline="a"):
         """Returns the points that an export gives, by first name."""
         system = "moodle" if listed.startswith("Identifier") else "canvas"
-        self.run("export", f"1-{deadline}", system, *self.roster(listed))
+        self.run("export", f"1-{deadline}", system, *self.roster(listed), NOT_IMPORTED)
         rows = self.term.rows(f"grades/lab1-{deadline}/export/{system}.csv")
         if system == "moodle":
             return {row["Full name"].split()[0]: row["Grade"] for row in rows}

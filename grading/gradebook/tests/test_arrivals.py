@@ -2,7 +2,12 @@
 puts a decision file into a wrong place."""
 import pytest
 
-from grading.gradebook.tests.stored_term import CANVAS, Interruption, StoredTerm
+from grading.gradebook.tests.stored_term import (
+    CANVAS,
+    NOT_IMPORTED,
+    Interruption,
+    StoredTerm,
+)
 
 CLASS = CANVAS + "Ann Ames,1,901,s,,,,\nBob Birch,2,902,s,,,,\n"
 ANN = 1, "Ann Ames", 901, "2020-10-20 12:00:00 Z", "one"
@@ -24,7 +29,8 @@ def mail(term, name, refused=False):
 
 def export(term, deadline="1-a", refused=False):
     roster = term.write("../list.csv", CLASS)
-    return term.run("export", deadline, "canvas", "--roster", roster, refused=refused)
+    words = "export", deadline, "canvas", "--roster", roster, NOT_IMPORTED
+    return term.run(*words, refused=refused)
 
 
 def test_an_archive_with_everyones_name_is_refused(term):

@@ -5,71 +5,11 @@ from unittest import mock
 
 import pytest
 
+from grading.gradebook.tests.small_canvas import Canvas
 from grading.gradebook.tests.stored_term import StoredTerm
-from grading.support import terminal, workbench
+from grading.support import terminal
 
 LATE = "grades/lab1-a/late.csv"
-SETTINGS = """\
-format = 1
-name = "T"
-zone = "America/New_York"
-[late]
-{rules}
-[lab.1.deadline.a]
-parts = ["I"]
-due = "{due}"
-"""
-
-
-class Canvas:
-    """A lab of 40 points. The late policy takes 8 from each late student."""
-
-    def __init__(self, term, rules="", due="2020-10-24", size=2):
-        self.term, self.output = term, ""
-        self.cells = {f"s{number}": "" for number in range(1, size + 1)}
-        self.late = set()
-        self.uploads = 1000
-        term.write("course.toml", SETTINGS.format(rules=rules, due=due))
-
-    def run(self, *words):
-        text = "Student,ID,SIS Login ID,Section,Lab 1a (1),Lab total (9)\n"
-        text += "    Points Possible,,,,40,100\n"
-        for login, cell in self.cells.items():
-            text += f"{login},{login[1:]},{login},A,{cell},\n"
-        path = self.term.write("../list.csv", text)
-        self.output = self.term.run(*words, "--roster", path)
-
-    def grade(self, late=(), **passes):
-        self.late |= set(late)
-        workbench.remove(f"{self.term.place}/in")
-        for login, text in passes.items():
-            self.uploads += 1
-            name = f"{login}_LATE" if login in late else login
-            self.term.write(f"../in/{name}_{login[1:]}_{self.uploads}_app_wc.c", text)
-        self.run("1-a", f"{self.term.place}/in")
-
-    def rows(self, out):
-        rows = self.term.rows(f"{out}/export/canvas.csv")[1:]
-        return {row["Student"]: float([*row.values()][-1]) for row in rows}
-
-    def exported(self):
-        self.run("export", "1-a", "canvas")
-        return self.rows("grades/lab1-a")
-
-    def export_and_import(self):
-        rows = self.exported()
-        for login, points in rows.items():
-            self.cells[login] = f"{max(0, points - 8 * (login in self.late)):.2f}"
-        return rows
-
-    def totals(self):
-        self.run("term", "export", "canvas")
-        return self.rows(".")
-
-    def override(self, *lines):
-        header = "who,action,points,test,reason\n"
-        text = header + "".join(f"{line},agreed\n" for line in lines)
-        self.term.write("grades/lab1-a/overrides.csv", text)
 
 
 @pytest.fixture
@@ -90,81 +30,118 @@ def deducted(term):
     return canvas
 
 
-def test_a_deduction_is_not_a_typed_grade(deducted):
+def test_a_deduction_needs_no_answer_while_the_points_stay(deducted):
     for _ in range(2):
         assert deducted.exported() == {}
-        assert "keep the different points" not in deducted.output
-    deducted.override("s2,set,35,")
-    assert deducted.export_and_import() == {"s2": 35}
-    assert "taken for Canvas's deduction: s2 (32)" in deducted.output
-    assert deducted.exported() == {}
-    assert deducted.totals() == {"s1": 100, "s2": 67.5}
+        assert "s2: 32 in the LMS, 40 here" in deducted.output
+        assert "--answer" not in deducted.output and "settle" not in deducted.output
+    assert deducted.totals() == {"s1": 100, "s2": 80}
 
 
-@pytest.mark.parametrize("login, cell", [("s1", "32.00"), ("s2", "41.00")])
-def test_a_grade_that_no_deduction_explains_was_typed(deducted, login, cell):
-    deducted.cells[login] = cell
-    deducted.override(f"{login},set,35,")
-    assert deducted.exported() == {}
-    assert f"{login} ({cell}, not 35)" in deducted.output
+def test_a_correction_for_the_class_takes_one_more_command(deducted):
+    deducted.override("*,subtract,2,")
+    assert deducted.exported() == {"s1": 38}
+    assert "s2: 32 in the LMS, 38 here (last export: 40; late)" in deducted.output
+    deducted.take(deducted.paste("replace=STUDENT", "*"))
+    assert deducted.cells == {"s1": "38.00", "s2": "30.00"}
+    assert deducted.totals() == {"s1": 95, "s2": 75}
 
 
-def test_points_that_canvas_would_ignore_are_named(deducted):
+def test_a_typed_zero_stays_whether_or_not_the_work_was_late(deducted):
+    deducted.cells = {"s1": "0.00", "s2": "0.00"}
+    deducted.override("*,subtract,2,")
+    assert deducted.exported() == deducted.totals() == {}
+    assert deducted.totals("keep=*") == {"s1": 0, "s2": 0}
+
+
+def test_a_total_that_is_set_is_not_deducted_again(deducted):
+    deducted.override("s2,set,35 of 40,")
+    assert deducted.exported() == deducted.exported("replace=*") == {}
+    assert "remove their status Late" in deducted.output
+    assert deducted.export_and_import("replace=s2") == {"s2": 35}
+    assert deducted.totals() == {"s1": 100}, "the status is still there"
+    assert "s2: 27 in the LMS, 35 here" in deducted.output
+    deducted.cells["s2"] = "35.00"
+    assert deducted.totals("not-imported") == {"s1": 100, "s2": 87.5}
+
+
+def test_a_total_that_is_set_before_the_first_export_waits_too(term):
+    canvas = Canvas(term)
+    canvas.grade(late=["s1", "s2"], s1="one", s2="two")
+    canvas.override("s1,set,0,", "s2,set,35,")
+    assert canvas.exported() == {"s1": 0}
+
+
+def test_a_total_that_copies_the_lms_needs_no_answer(deducted):
     deducted.override("s2,set,32,")
-    assert deducted.exported() == {}
-    assert "again with a new gradebook: s2 (32)" in deducted.output
+    assert deducted.totals() == {"s1": 100, "s2": 80}
+
+
+def test_points_that_equal_what_a_deduction_has_left_are_not_taken_for_agreed(deducted):
+    deducted.override("s2,subtract,8,")
+    for answers in [], ["replace=s2"]:
+        assert deducted.exported(*answers) == {}
+        assert "would ignore their import" in deducted.output
+    deducted.cells["s2"] = ""
+    deducted.exported("imported")
+    assert deducted.export_and_import("replace=s2") == {"s2": 32}
 
 
 def test_the_total_waits_for_the_deduction(term):
     canvas = Canvas(term)
     canvas.grade(late=["s2"], s1="one two", s2="one two")
     assert canvas.totals() == {"s1": 100}
-    canvas.export_and_import()
-    assert canvas.totals() == {"s1": 100, "s2": 80}
+    canvas.take(canvas.rows())
+    assert canvas.totals("not-imported") == {"s1": 100, "s2": 80}
 
 
-def test_points_replace_the_zero_for_missing_work(term):
+def test_a_zero_for_missing_work_is_replaced_only_when_asked(term):
     canvas = Canvas(term)
     canvas.grade(s1="one")
     canvas.export_and_import()
     canvas.cells["s2"] = "0.00"
     canvas.grade(late=["s2"], s2="two")
-    assert canvas.exported() == {"s2": 30}
-
-
-def test_a_deduction_may_leave_the_grade_that_was_deleted(term):
-    canvas = Canvas(term)
-    canvas.grade(late=["s2"], s2="one two")
-    canvas.cells["s2"] = "32.00"
     assert canvas.exported() == {}
-    canvas.cells["s2"] = ""
-    assert canvas.export_and_import() == {"s2": 40}
-    assert canvas.totals() == {"s2": 80}
+    assert canvas.paste("replace=STUDENT", "s2") == {"s2": 30}
 
 
-def test_a_zero_that_was_typed_after_an_export_stays(term):
-    canvas = Canvas(term)
-    canvas.grade(s1="one")
-    canvas.export_and_import()
-    canvas.grade(s2="two")
-    canvas.export_and_import()
-    canvas.cells["s2"] = "0.00"
-    for cell in "10.00", "10":  # two downloads
-        canvas.cells["s1"] = cell
-        assert canvas.exported() == {}
-        assert "s2 (0.00, not 30)" in canvas.output
+@pytest.mark.parametrize(
+    "entry", ["due,2020-10-30", "days,0", "uploaded,2020-10-24 09:00", "free days,5"]
+)
+def test_an_entry_without_effect_is_refused(deducted, entry):
+    deducted.term.write(LATE, f"rule,value,student\n{entry},s2\n")
+    for error in deducted.refusal(), deducted.run("report", "1-a", refused=True):
+        assert "late.csv:2: " in error and "enter it in the LMS" in error
+
+
+def test_an_upload_time_may_still_order_several_attempts(deducted):
+    deducted.grade(s2="one")
+    deducted.term.write(LATE, "rule,value,student\nuploaded,2020-10-24 09:00,s2\n")
+    assert "no effect" not in deducted.run("report", "1-a")
+
+
+@pytest.mark.parametrize(
+    "rules", ["free_days = 3", "grace_minutes = 5", "free_days = 3\nlast_day = 5"]
+)
+def test_a_setting_without_effect_is_refused(term, rules):
+    Canvas(term, rules)
+    for words in ("term", "check"), ("term", "handout", "1"):
+        error = term.run(*words, refused=True)
+        assert f"late.{rules.split()[0]} has no effect" in error
 
 
 # --- the grader charges ------------------------------------------------------
 
 
-def test_a_lower_grade_was_typed_if_the_grader_charges(term):
+def test_a_second_deduction_is_named_before_and_after_the_import(term):
     canvas = Canvas(term, "percent_a_day = 10")
     term.write(LATE, "rule,value,student\ndays,1,s2")
-    canvas.grade(late=["s2"], s2="one two")
-    assert canvas.export_and_import() == {"s2": 36}
-    assert canvas.exported() == {}
-    assert "s2 (28.00, not 36)" in canvas.output
+    canvas.grade(late=["s2"], s1="one", s2="one two")
+    assert canvas.export_and_import() == {"s1": 10, "s2": 36}
+    assert "turn off Canvas's late policy" in canvas.output
+    assert canvas.totals() == {"s1": 25}
+    assert "s2: 28 in the LMS, 36 here" in canvas.output
+    assert canvas.exported("replace=*") == {"s2": 36}
 
 
 @pytest.mark.parametrize(
@@ -189,7 +166,7 @@ def test_late_csv_gets_one_line_for_each_missing_time(term, before, encoding):
     assert prefilled.count("uploaded") == 1 and "s2_2@" in last
     at = prefilled.index("uploaded") + len("uploaded,")
     path.write_bytes(f"{prefilled[:at]}Oct 26 at 9am{prefilled[at:]}".encode(encoding))
-    assert canvas.exported() == {"s1": 10, "s2": 24}
+    assert canvas.exported("not-imported") == {"s1": 10, "s2": 24}
 
 
 @pytest.mark.parametrize(
@@ -203,6 +180,9 @@ def test_late_csv_gets_one_line_for_each_missing_time(term, before, encoding):
         ("2020-12-30", "uploaded,Jan 2 at 9am", 28),
         ("2020-10-24", "uploaded,Oct 27 at 6pm,s2\ndue,Oct 26 by 5pm", 32),
         ("2020-10-24", "uploaded,Oct 27 at 6pm,s2\ndue,Oct 26", 36),
+        ("2020-11-01", "uploaded,11/2/2020 9:00", 36),
+        ("2020-11-01", "uploaded,2/11/2020 9:00", 36),
+        ("2020-11-01", "uploaded,11/5/2020 9:00,s2\ndue,11/3/2020", 32),
     ],
 )
 def test_dates_may_be_written_as_canvas_shows_them(term, due, line, points):
@@ -210,6 +190,15 @@ def test_dates_may_be_written_as_canvas_shows_them(term, due, line, points):
     canvas.grade(late=["s2"], s2="one two")
     term.write(LATE, f"rule,value,student\n{line},s2\n")
     assert canvas.exported() == {"s2": points}
+
+
+def test_a_date_with_two_readings_near_the_due_date_is_refused(term):
+    canvas = Canvas(term, "percent_a_day = 10", "2020-10-10")
+    canvas.grade(late=["s2"], s2="one two")
+    term.write(LATE, "rule,value,student\nuploaded,10/11/2020 9:00,s2\n")
+    assert canvas.refusal().endswith("10 Nov 2020 09:00 or 11 Oct 2020 09:00")
+    term.write(LATE, "rule,value,student\nuploaded,11 Oct 2020 09:00,s2\n")
+    assert canvas.exported() == {"s2": 36}
 
 
 # --- a large class -----------------------------------------------------------

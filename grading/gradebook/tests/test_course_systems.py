@@ -3,13 +3,14 @@ overwriting anything entered by hand."""
 import contextlib
 import dataclasses
 import io
-import os
 import time
 
 import pytest
 
 from grading.commands import export
+from grading.commands.answers import Answers
 from grading.gradebook.exports import feedback
+from grading.gradebook.exports.import_formats import IMPORT_FORMATS
 from grading.gradebook.ledger.book import Book
 from grading.gradebook.tests import export_validators as readers
 from grading.gradebook.tests.overrides_csv import override
@@ -52,6 +53,19 @@ def just_downloaded(place: str, found: list[results.Result] | None) -> Book:
     )
 
 
+def export_book(book: Book, kind: str, column: str = "") -> list[str]:
+    """Returns the paths of the files. No earlier file was imported unless the roster
+    shows it."""
+    import_file = None
+    if kind in IMPORT_FORMATS:
+        given = Answers(["export"], was_imported=False)
+        import_file = export.checked_import_file(book, kind, column, given)
+    paths = export.write_export(book, kind, import_file).paths
+    if import_file:
+        import_file.record.save(import_file.roster)
+    return paths
+
+
 def sent(
     place: str,
     kind: str,
@@ -64,7 +78,7 @@ def sent(
     if roster:
         write(place, "roster.csv", roster)
     with contextlib.redirect_stderr(io.StringIO()) as said:
-        path = export.EXPORTERS[kind](place, just_downloaded(place, found), column)[0]
+        path = export_book(just_downloaded(place, found), kind, column)[0]
     with open(path, "rb") as file:
         data = file.read()
     return (
@@ -109,8 +123,7 @@ def test_a_grade_entered_by_hand_stays_and_is_reported(place):
     text, said = sent(place, "canvas", SPLIT)
     assert (
         readers.canvas(text) == ("Lab 2 (6)", {"101": "45"})
-        and "Eva Müller (41,25, not 45)" in said
-        and "Max" not in said
+        and "Eva Müller: 41.25 in the LMS, 45 here" in said
     ), "canvas: a grade entered by hand stays, and is reported"
     assert (
         '"Doe";"Jane";"101";"jdoe";"=""=A""";"45"' in text
@@ -122,24 +135,14 @@ def test_a_grade_entered_by_hand_stays_and_is_reported(place):
     ), "canvas: points of an earlier export are replaced"
     text, said = sent(place, "canvas", once.replace("45,00", "45,50"), BETTER)
     assert (
-        readers.canvas(text)[1] == {} and "Jane Doe (45,50" in said
+        readers.canvas(text)[1] == {} and "Jane Doe: 45.5 in the LMS" in said
     ), "canvas: an exported grade that was edited by hand stays"
-    os.remove(f"{place}/export/canvas.json")
-    write(
-        f"{place}/export",
-        "canvas.csv",
-        'Student,ID,Section,Lab 2 (6)\n"Doe, Jane",101,A,44.1\n',
-    )
-    text, said = sent(place, "canvas", SPLIT.replace("x;;\n", "x;;44,10\n"))
-    assert readers.canvas(text)[1] == {
-        "101": "45"
-    }, "canvas: points exported by an earlier release are replaced"
 
 
 def test_an_ambiguous_grade_column_must_be_named(place):
     two = CANVAS.replace("Lab 12", "lab-02 store")
     write(place, "roster.csv", two)
-    said = error_of(export.EXPORTERS["canvas"], place, a_book(place))
+    said = error_of(export_book, a_book(place), "canvas")
     assert (
         '"Lab 2: store (77)" or "lab-02 store (78)": name' in said
     ), "canvas: of two columns, one has to be named"
@@ -149,7 +152,7 @@ def test_an_ambiguous_grade_column_must_be_named(place):
             "lab-02 store (78)",
             {"101": "9", "102": "9"},
         ), f"canvas: --column {column}"
-    said = error_of(export.EXPORTERS["canvas"], place, a_book(place), "7")
+    said = error_of(export_book, a_book(place), "canvas", "7")
     assert (
         'no such column; its columns are "Lab 2: store (77)' in said
     ), "canvas: without such a column, the others are named"
@@ -158,7 +161,7 @@ def test_an_ambiguous_grade_column_must_be_named(place):
         readers.canvas(text)[0] == "Lab 2: store (77)"
     ), "canvas: a column that the importer ignores is not chosen"
     write(place, "roster.csv", CANVAS.replace("2: store", "2 Current Points"))
-    said = error_of(export.EXPORTERS["canvas"], place, a_book(place))
+    said = error_of(export_book, a_book(place), "canvas")
     assert (
         'Canvas ignores "Lab 2 Current Points (77)"' in said
     ), "canvas: an assignment that looks like a total is refused"
@@ -195,7 +198,7 @@ def test_moodle_can_import_the_exported_grades_and_comments(place):
         t: dataclasses.replace(o, word="not run", why="no")
         for t, o in nothing.outcomes.items()
     }
-    text, said = sent(place, "moodle", MOODLE.replace("good", ""), [nothing])
+    text, said = sent(f"{place}/new", "moodle", MOODLE.replace("good", ""), [nothing])
     assert (
         "do not import 0 points: " in said and "Eva Müller" in said
     ), "moodle: students with 0 points are listed"
@@ -220,7 +223,7 @@ def test_an_exported_worksheet_keeps_its_language(place):
     assert (
         list(taken) == ["101"]
         and taken["101"][0] == 45
-        and "Eva Müller (3,00, not 45)" in said
+        and "Eva Müller: 3 in the LMS, 45 here" in said
         and text.split("\r\n")[0].replace('"', "") == ITALIAN.split("\n")[0]
     ), "moodle: a worksheet keeps its language"
     odd = a_result("jane", "Jane Doe", word="pass")
@@ -282,12 +285,12 @@ def test_blackboards_status_is_not_a_typed_grade(place, cell, last_row):
 def test_a_typed_grade_beside_blackboards_status_stays(place):
     class_list = f"{BLACKBOARD}Doe,Jane,jdoe,Needs Grading(50.00)\n"
     text, messages = sent(place, "blackboard", class_list)
-    assert "jdoe" not in text and "(50.00, not 90)" in messages
+    assert "jdoe" not in text and "50 in the LMS, 90 here" in messages
 
 
 def test_an_ungraded_attempt_in_blackboard_is_not_missing_work(place, capsys):
     write(place, "roster.csv", f"{BLACKBOARD}Doe,Jane,jdoe,\nRoe,Max,m,Needs Grading\n")
-    export.write_export(a_book(place, CLASS[:1]), "blackboard")
+    export_book(a_book(place, CLASS[:1]), "blackboard")
     messages = capsys.readouterr().err
     assert "grade a new download: Max Roe" in messages
     assert "give them 0" not in messages and "handed in nothing" not in messages
@@ -303,7 +306,7 @@ def test_a_zero_waits_for_a_submission_that_matches_no_student(place):
 
 def reports_of(place: str, kind: str, found: list[results.Result]) -> tuple[bytes, str]:
     with contextlib.redirect_stderr(io.StringIO()) as said:
-        path = export.EXPORTERS[kind](place, just_downloaded(place, found))[-1]
+        path = export_book(just_downloaded(place, found), kind)[-1]
     with open(path, "rb") as file:
         return file.read(), said.getvalue()
 

@@ -251,17 +251,21 @@ def test_a_members_own_test_points_leave_the_teams_total_alone(course):
 # --- remedies ----------------------------------------------------------------
 
 
-@pytest.mark.parametrize("header", ["", "reason;test;Points;who;action;by"])
-@pytest.mark.parametrize("typed, points", [("45.5", "18.2"), ("EX", "excused")])
-def test_the_row_for_a_typed_grade_changes_one_member(course, header, typed, points):
+@pytest.mark.parametrize("header", [NEW, "reason;test;Points;who;action;by"])
+def test_the_row_for_a_meaning_has_a_scale_if_the_lms_has_another(course, header):
     course.grade()
-    if header:
-        course.override(header)
-    gradebook = CANVAS + "    Points Possible,,,,100,,,\nAnn Ames,1,901,s,,,,\n"
-    gradebook += f"Bob Birch,2,902,s,{typed},,,\nCy Cole,3,903,s,,,,\n"
+    rows = [{"who": "cy", "action": "set", "points": "2 of 10", "reason": "r"}]
+    rows.append({"who": "cy", "action": "add", "points": "1 of 10", "reason": "r"})
+    delimiter = ";" if ";" in header else ","
+    titles = header.lower().split(delimiter)
+    lines = [delimiter.join(row.get(title, "") for title in titles) for row in rows]
+    course.override(header, *lines)
+    gradebook = CANVAS + "    Points Possible,,,,10,,,\nCy Cole,3,903,s,,,,\n"
     course.run("export", "1-a", "canvas", roster=gradebook)
+    course.output = re.sub(r"    .*\b8 of 40.*\n", "", course.output)
     course.paste()
-    assert course.points() == ["30", points, "10"]
+    assert course.points()[-1] == "12"
+    assert "1 row" in course.run("export", "1-a", "canvas", roster=gradebook)
 
 
 def test_the_row_for_a_grade_that_moodle_overrides_takes_moodles_scale(course):

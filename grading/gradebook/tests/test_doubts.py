@@ -170,7 +170,7 @@ def test_an_edited_entry_does_not_apply_to_the_next_upload(course, file, line, e
 
 def test_an_upload_time_must_be_whole_and_fit_the_late_mark(course):
     course.canvas(50, "one", "_LATE")
-    for time, hint in ("2020-10-25", "09:05"), ("11/1/2020 9:00", "2020-11-01 09:00"):
+    for time, hint in ("2020-10-25", "09:05"), ("11/10/2020 9:00", "10 Nov 2020 09:00"):
         course.decide("late", f"uploaded,{time},901")
         assert hint in course.run("report", "1-a", refused=True)
     course.decide("late", "uploaded,2020-09-25 09:00,901")

@@ -1,6 +1,7 @@
-"""Opens terms that versions 6.0 to 11.0 wrote, with the commands of stored_term.py.
+"""Opens terms that versions 6.0 to 12.0 wrote, with the commands of stored_term.py.
 The Moodle term was graded from data/moodle/4.5: `drafts` as 1-a, and `berlin` as 1-b.
 """
+import json
 import os
 import re
 import shutil
@@ -8,8 +9,14 @@ from pathlib import Path
 
 import pytest
 
+from grading.gradebook.records.events import checksum
 from grading.gradebook.reports import shown_grades
-from grading.gradebook.tests.stored_term import CANVAS, StoredTerm, edition
+from grading.gradebook.tests.stored_term import (
+    CANVAS,
+    NOT_IMPORTED,
+    StoredTerm,
+    edition,
+)
 from grading.migration import migrate
 
 DATA = Path(__file__).parent / "data"
@@ -50,6 +57,68 @@ def edit(term, deadline, old, new):
     return shown(term, deadline)
 
 
+def exported_from_version_12(term, dees_cell, *options, refused=False):
+    """Ann has her 10 points, and Canvas has deducted 8 of Bob's 30. Cy's 35 were typed.
+    The last file has raised Dee from 10 to 15. Everyone now gets one more point."""
+    copied(term, "canvas", "887158f4")
+    overrides = term.top / "grades/lab1-a/overrides.csv"
+    overrides.write_text(overrides.read_text() + "*,add,1,,a bonus\n")
+    roster = (term.top / "roster.csv").read_text()
+    for id_, cell in (1, "10"), (2, "22"), (3, "35"), (4, dees_cell):
+        roster = roster.replace(f"90{id_},s,", f"90{id_},s,{cell}")
+    words = "export", "1-a", "canvas", "--roster", term.write("../l.csv", roster)
+    return term.run(*words, *options, refused=refused)
+
+
+def test_a_term_of_version_12_keeps_its_points_and_its_record_of_exports(term):
+    output = exported_from_version_12(term, "15")
+    rows = term.rows("grades/lab1-a/export/canvas.csv")[1:]
+    assert [(row["ID"], row["Lab 1a (1)"]) for row in rows] == [
+        ("1", "11"),
+        ("4", "16"),
+    ]
+    assert "Bob Birch: 22 in the LMS, 31 here (last export: 30; late)" in output
+    assert "Cy Cole: 35 in the LMS, 31 here (last export: 30)" in output
+    assert not (term.top / "grades/lab1-a/export/canvas.json").exists()
+
+
+def test_the_last_file_of_version_12_may_not_have_been_imported(term):
+    assert "did you import" in exported_from_version_12(term, "10", refused=True)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
+def test_a_stored_roster_of_version_12_needs_no_byte_order_mark(term, encoding):
+    before = copied(term, "canvas", "887158f4")
+    out = term.top / "grades/lab1-b"
+    [path] = out.glob("rosters/*")
+    data = path.read_text().encode(encoding)
+    journal = (out / "journal.jsonl").read_text()
+    (out / "journal.jsonl").write_text(journal.replace(path.stem, checksum(data)))
+    for each in path.rename(path.with_stem(checksum(data))), out / "roster.csv":
+        each.write_bytes(data)
+    term.run("report", "1-b")
+    assert (shown(term, "a"), shown(term, "b")) == before
+
+
+@pytest.mark.parametrize("in_last_file, is_replaced", [("10", True), ("", False)])
+def test_of_unordered_exports_only_the_last_files_is_replaced(
+    term, in_last_file, is_replaced
+):
+    copied(term, "canvas", "887158f4")
+    stored = [["Lab 1a (1)", "1", value] for value in ("10.00", "20.00")]
+    term.write("grades/lab1-a/export/canvas.json", json.dumps(stored))
+    last_file = "Student,ID,Section,Lab 1a (1)\n"
+    if in_last_file:
+        last_file += f"Ann,1,s,{in_last_file}\n"
+    term.write("grades/lab1-a/export/canvas.csv", last_file)
+    term.write(
+        "grades/lab1-a/overrides.csv", "who,action,points,test,reason\n*,add,1,,r"
+    )
+    roster = term.write("../l.csv", CANVAS + "Ann Ames,1,901,s,10,,,\n")
+    term.run("export", "1-a", "canvas", "--roster", roster)
+    assert len(term.rows("grades/lab1-a/export/canvas.csv")[1:]) == is_replaced
+
+
 def test_a_term_of_version_11_keeps_its_points_and_answers(term):
     """Its overrides.csv has the old form. A row answers Bob's other rows."""
     before = copied(term, "teams", "4e9a8c93")
@@ -76,7 +145,7 @@ def test_a_term_of_version_10_keeps_its_points_answers_and_doubts(term):
     imported = term.rows("grades/lab1-a/export/canvas.csv")
     roster = term.write("../l.csv", (term.top / "grades/lab1-a/roster.csv").read_text())
     assert "points changed" not in term.run(
-        "export", "1-a", "canvas", "--roster", roster
+        "export", "1-a", "canvas", "--roster", roster, NOT_IMPORTED
     )
     assert shown_grades.load(f"{term.top}/grades/lab1-a").grades == stored
     assert term.rows("grades/lab1-a/export/canvas.csv") == imported

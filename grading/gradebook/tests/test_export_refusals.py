@@ -10,7 +10,7 @@ import pytest
 
 from grading.gradebook.exports.grade_column import find_grade_column
 from grading.gradebook.exports.import_formats import IMPORT_FORMATS
-from grading.gradebook.tests.stored_term import StoredTerm
+from grading.gradebook.tests.stored_term import NOT_IMPORTED, StoredTerm
 from grading.grader.tests.builders import a_book, a_result, enrolled, error_of
 
 OUT = "grades/lab1-a"
@@ -41,7 +41,8 @@ def grade(term, *names, roster=ROSTER, deadline="1-a"):
 
 
 def run(term, *words, roster=ROSTER, refused=False):
-    return term.run(*words, "--roster", term.write("../r.csv", roster), refused=refused)
+    path = term.write("../r.csv", roster)
+    return term.run(*words, "--roster", path, NOT_IMPORTED, refused=refused)
 
 
 def exported(term):
@@ -66,7 +67,7 @@ def test_a_misnamed_decision_file_stops_the_export(term, command, path):
     grade(term, "amesann_4101_7001")
     term.write(f"{OUT}/late.csv", "rule,value,student\n")
     run(term, *EXPORT)
-    term.write(path, OVERRIDES + "ann,set,35,,regraded\n")
+    term.write(path, OVERRIDES + "ann,set,35 of 40,,regraded\n")
     error = run(term, *command, refused=True)
     assert f"{path} is not read" in error and "canvas.csv.outdated" in error
     assert not (term.top / OUT / "export/canvas.csv").exists()
@@ -87,10 +88,12 @@ def test_an_earlier_deadlines_misnamed_file_matters_only_for_late_days(term):
 
 
 @pytest.mark.parametrize("command", [EXPORT, ("term", "export", "canvas")])
-def test_a_stored_roster_serves_only_the_first_export(term, command):
+def test_a_stored_roster_serves_only_one_export(term, command):
     grade(term, "amesann_4101_7001")
     term.run(*command)
-    assert "pass it with --roster" in term.run(*command, refused=True)
+    run(term, *command, roster=ROSTER.replace("ann,A,", "ann,A,100"))
+    term.write(f"{OUT}/overrides.csv", OVERRIDES + "ann,subtract,10%,,no report\n")
+    assert "has used the stored roster" in term.run(*command, refused=True)
     assert not (term.top / OUT / "export/canvas.csv").exists()
 
 
@@ -213,7 +216,7 @@ def files_to_upload(term):
 
 
 def test_an_export_that_failed_at_any_file_can_be_repeated(term):
-    """The stored roster would be refused if the failed export had counted."""
+    """The export would ask about its file if the failed one had counted."""
     grade(term, "amesann_4101_7001")
     grade(term, "amesann_4101_7002", deadline="1-b")
     before, rename = term.place / "before", os.rename
@@ -222,10 +225,9 @@ def test_an_export_that_failed_at_any_file_can_be_repeated(term):
         output = term.run("term", "export", "canvas")
     files = files_to_upload(term)
     targets = [str(call.args[1]) for call in renames.mock_calls]
-    *others, first_history, last_history = targets
-    assert first_history.endswith("canvas.json") and last_history.endswith(
-        "canvas.json"
-    )
+    *others, first_record, last_record = targets
+    assert first_record.endswith("a/journal.jsonl")
+    assert last_record.endswith("b/journal.jsonl")
 
     for count in range(len(others) + 1):
         shutil.rmtree(term.top)

@@ -9,11 +9,13 @@ from grading.gradebook.settings import term_settings
 from grading.gradebook.tests.stored_term import CANVAS, StoredTerm
 from grading.support import terminal
 
+LATE_RULES = "percent_a_day = 10\nfree_days = 3"
+
 
 @pytest.fixture(scope="module")
 def directory(tmp_path_factory):
     """Ann has 10 of 40 points in 1-a, a day late, and all 40 in 1-b. Bob has none."""
-    with StoredTerm(tmp_path_factory.mktemp("term"), "free_days = 3") as term:
+    with StoredTerm(tmp_path_factory.mktemp("term"), LATE_RULES) as term:
         rows = "Ann Ames,1,901,s,,,,\nBob Birch,2,902,s,,,,\n"
         roster = term.write("../list.csv", CANVAS + rows)
         for deadline, passes in ("1-a", "one"), ("1-b", "one two"):
@@ -60,7 +62,7 @@ def test_the_total_is_the_weighted_mean_so_far(totals):
 
 def test_a_deadline_without_weight_neither_counts_nor_is_awaited(totals):
     totals.weights |= {"1-a": 0, "1-c": 0}
-    totals.book.lms_conflicts[totals.ann] = "5"
+    totals.book.lms_doubts[totals.ann] = lms_import.UNANSWERED
     assert totals.exported(totals.ann) == 100
     table = totals.table()
     assert table.arithmetic(table.rows[totals.ann]).startswith("Ann Ames, total: ")
@@ -71,14 +73,10 @@ def test_a_deadline_without_weight_neither_counts_nor_is_awaited(totals):
 
 def test_a_total_follows_what_the_lms_shows_for_a_lab(totals):
     book, ann = totals.book, totals.ann
-    book.lms_late_shares[ann] = 0.1
+    book.lms_shares[ann] = 0.1
     assert totals.exported(ann) == pytest.approx(70)
-    book.lms_late_shares[ann] = None
-    assert totals.exported(ann).endswith(term_table.DEDUCTION_UNKNOWN)
-    book.lms_conflicts[ann] = "Needs Grading"
-    assert totals.exported(ann).endswith(lms_import.UNGRADED_WORK)
-    book.lms_conflicts[totals.bob] = "5"
-    assert 'the roster has "5"' in totals.exported(totals.bob)
+    book.lms_doubts[totals.bob] = lms_import.UNANSWERED
+    assert totals.exported(totals.bob) == f"lab 1-a: {lms_import.UNANSWERED}"
     assert totals.table().as_book().students_without_work == []
 
 

@@ -66,13 +66,15 @@ def test_the_roster_supplies_names_and_old_names_still_match(place):
         and ":3: Max Roe has handed in nothing" in whole.remarks[0]
     ), "roster: an override may name an id of the list"
     override(place)
-    write(place, "roster.csv", "name,id\nAnn One,101\nAnn Two,101\n")
+    write(place, "roster.csv", "name,id\nAnn One,1.2E+11\nAnn Two,1.2E+11\n")
+    assert "roster.csv:3: Ann Two and Ann One have the same id" in refused(place)
+    write(place, "roster.csv", "name,id,login\nAnn One,101,-\nAnn Two,-,101\nCy,-,\n")
     whole = a_book(place)
     assert (
-        not whole.students_without_work
+        len(whole.students_without_work) == 1
         and len(whole.ambiguous) == 1
         and "doejane may be Ann One or Ann Two" in whole.people.remarks[0]
-    ), "roster: an id that two people share matches neither"
+    ), "roster: an id that two people have in different columns matches neither"
     write(place, "roster.csv", "colour\nred\n")
     assert "no header line" in refused(
         place

@@ -8,7 +8,12 @@ import pytest
 
 from grading.gradebook.records import grading_dir
 from grading.gradebook.reports import shown_grades
-from grading.gradebook.tests.stored_term import CANVAS, StoredTerm, edition
+from grading.gradebook.tests.stored_term import (
+    CANVAS,
+    NOT_IMPORTED,
+    StoredTerm,
+    edition,
+)
 from grading.grader.tests.builders import enrolled
 from grading.support import workbench
 
@@ -48,9 +53,8 @@ def exported(term, place="."):
 
 
 def export(term, listed=CLASS):
-    return term.run(
-        "term", "export", "canvas", "--roster", term.write("../list.csv", listed)
-    )
+    roster = term.write("../list.csv", listed)
+    return term.run("term", "export", "canvas", "--roster", roster, NOT_IMPORTED)
 
 
 def grade_all(term):
@@ -105,7 +109,7 @@ def test_unknown_days_withhold_what_depends_on_them(term):
 def test_the_total_waits_for_what_the_course_system_knows(term):
     grade_all(term)
     listed = CLASS.replace("902,s,,", "902,s,EX,")
-    assert 'lab 1-a: the roster has "EX"' in export(term, listed)
+    assert "(lab 1-a: the LMS has another grade" in export(term, listed)
     assert exported(term) == {"Ann Ames": "100"}
     term.write("grades/lab1-a/overrides.csv", OVERRIDES + "902,excuse,,,ill\n")
     term.write("grades/lab1-b/late.csv", LATE + "due,2999-01-01,902\n")
@@ -211,6 +215,7 @@ def test_an_attempt_keeps_the_time_of_its_worksheet(term):
         "moodle",
         "--roster",
         term.write("../fresh.csv", sheet("2020-10-30")),
+        NOT_IMPORTED,
     )
     upload("two", "2020-10-30")
     assert term.points("a") == {"Ann Ames": "10"}
@@ -221,7 +226,7 @@ def test_an_attempt_keeps_the_time_of_its_worksheet(term):
     assert "since it is too late" in term.run("explain", "7")
     assert term.points("a") == {"Ann Ames": "24"}
     upload("two one", "2020-11-09")
-    assert "days late are unknown" in term.run("export", "1-a", "moodle")
+    assert "days late are unknown" in term.run("export", "1-a", "moodle", NOT_IMPORTED)
 
 
 def test_teammates_attempts_in_unknown_order_need_a_decision(term):
@@ -294,7 +299,9 @@ def test_an_id_corrects_a_match_by_name(term):
 
 
 def test_manual_points_do_not_end_an_extension(scratch):
-    with StoredTerm(scratch, more="manual = {style = 5}\n") as term:
+    with StoredTerm(
+        scratch, "percent_a_day = 10", more="manual = {style = 5}\n"
+    ) as term:
         term.write("grades/lab1-a/manual.csv", "student,style\n902,5\n")
         term.write("grades/lab1-a/late.csv", LATE + "due,2999-01-01,902\n")
         hand_in(term, "a", {"amesann_1_50_app_wc.c": "one"}, CLASS)

@@ -91,7 +91,7 @@ def test_a_time_needs_the_zone(place, line):
         (
             "due,5/3/2027 18:00,\n",
             ':2: due "5/3/2027 18:00": write it '
-            "as 2027-03-05 18:00 or 2027-05-03 18:00",
+            "as 5 Mar 2027 18:00 or 3 May 2027 18:00",
         ),
         (
             "zone,Oslo,\n",

@@ -12,7 +12,7 @@ import pytest
 from grading.formats import columns, people, spreadsheet
 from grading.formats.translations import plain
 from grading.gradebook.tests import export_validators as readers
-from grading.gradebook.tests.stored_term import StoredTerm, edition
+from grading.gradebook.tests.stored_term import NOT_IMPORTED, StoredTerm, edition
 
 DATA = Path(__file__).parent / "data/moodle"
 PASSES = {"good": "one two three", "narrow": "one two", "ascii": "one", "stub": "none"}
@@ -106,11 +106,11 @@ class Assignment:
         }
 
     def exported(self, worksheet="worksheet-1"):
-        self.run("export", "1-a", "moodle", *self.roster(worksheet))
+        self.run("export", "1-a", "moodle", *self.roster(worksheet), NOT_IMPORTED)
         return self.rows(worksheet)
 
     def totals(self, worksheet="../total/worksheet-1"):
-        self.run("term", "export", "moodle", *self.roster(worksheet))
+        self.run("term", "export", "moodle", *self.roster(worksheet), NOT_IMPORTED)
         return self.rows(worksheet, ".")
 
     def override(self, line):
@@ -192,7 +192,9 @@ def test_drafts_wait_for_confirm_and_reopened_attempts_count(term):
     assert moodle.exported() == submitted
     assert re.search(r"never submitted[^)]*\): Bob Birch", moodle.output)
     moodle.grade("submissions-2", "worksheet-2")
-    assert moodle.exported("worksheet-2") == {"eva": 18, "sean": 16, "jan": 18}
+    assert moodle.exported("worksheet-2") == {}, "Moodle has emptied their grades"
+    moodle.run("export", "1-a", "moodle", "--answer=replace=*")
+    assert moodle.rows("worksheet-2") == {"eva": 18, "sean": 16, "jan": 18}
     moodle.run("confirm", "1-a", "Bob Birch")
     moodle.exported("worksheet-2")
     assert "left out" not in moodle.output
@@ -302,7 +304,7 @@ def test_a_grade_that_the_gradebook_overrides_withholds_the_total(imported):
 
 
 def test_the_total_names_each_doubt_that_confirm_settles(imported):
-    imported.override("Kim Ng,set,16,")
+    imported.override("Kim Ng,set,16 of 20,")
     imported.exported("worksheet-2")
     imported.term.draft = edition(5, 12, 2)
     imported.run("term", "correct", "1")

@@ -211,7 +211,7 @@ def test_a_word_says_what_a_row_does(place, rows, points):
         ("ann,subtract,-2,,r", ':2: points "-2": expected a number'),
         ("ann,set,,,r", ':2: points "": expected a number'),
         ("ann,set,50%,,r", "such as 2.5 or 45 of 100"),
-        ("ann,add,5 of 10,,r", "such as 2.5 or 10%"),
+        ("ann,add,5 of,,r", "such as 2.5, 1 of 10 or 10%"),
         ("ann,set,GRADE of 100,,r", ':2: points "GRADE of 100"'),
         ("ann,set,11 of 10,,r", "at most the maximum"),
         ("ann,set,0 of 0,,r", "at most the maximum"),

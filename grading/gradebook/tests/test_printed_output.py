@@ -69,7 +69,8 @@ def test_a_term_prints_half_of_what_version_8_did(played):
 
 def test_each_command_ends_with_the_next_step(played):
     last_lines = [step.output.splitlines()[-1] for step in played.steps]
-    assert all(line.startswith("next") for line in last_lines)
+    others = [line for line in last_lines if not line.startswith("next")]
+    assert set(others) == {"there is nothing to import"}
     assert "3 withheld grades" in last_lines[0]
     assert 'import moodle.csv (tick "Allow updating' in last_lines[1]
     assert last_lines[2].endswith(f"1-a moodle --roster FILE --term {played.term.top}")
@@ -99,10 +100,10 @@ def test_students_who_drop_need_no_command(played):
     assert (lou["lab 1-a (40)"], lou["lab 1-b (40)"]) == ("10", "")
 
 
-def test_a_grade_that_was_typed_into_moodle_withholds_the_total(played):
+def test_a_grade_that_was_typed_into_moodle_counts_in_the_total(played):
     first, second = (step for step in played.steps if "term export" in step.command)
-    assert re.search("left out .*Fay Fox", first.output)
-    assert "left out" not in second.output
+    assert "Fay Fox: 90 in the LMS, 75 here" in first.output
+    assert "lab total: no points change" in second.output
     assert played.who("total", "Fay").grade.points == 90
 
 
@@ -167,7 +168,7 @@ def test_term_export_rewrites_nothing_from_an_old_worksheet(script):
 def test_term_export_writes_no_report_for_groups_that_may_have_changed(script):
     grade_two_teams(script)
     script.run("term", "export", "moodle")
-    assert sorted(exported_files(script)) == ["moodle.csv", "moodle.json"]
+    assert sorted(exported_files(script)) == ["moodle.csv"]
     assert steps_with(script, "the groups' reports need a fresh worksheet")
 
 
@@ -189,7 +190,9 @@ def test_a_grade_that_changes_back_in_another_section_is_named(script):
     script.grade("1-b", "10-20 09:00")
     script.export("1-b")
     overrides = "grades/lab1-b/overrides.csv"
-    script.term.write(overrides, "who,action,points,test,reason\nMax,add,5,,bonus\n")
+    script.term.write(
+        overrides, "who,action,points,test,reason\nMax,add,5 of 40,,bonus\n"
+    )
     script.export("1-b")
     script.term.write(overrides, "who,action,points,test,reason\n")
     del script.assignments["1-b"].participants[6:]
@@ -197,12 +200,12 @@ def test_a_grade_that_changes_back_in_another_section_is_named(script):
     assert steps_with(script, "the roster has no row") == [script.steps[-1].command]
 
 
-def test_a_grade_that_canvas_hides_is_not_called_different(scratch):
+def test_a_grade_that_canvas_hides_gets_no_row(scratch):
     with StoredTerm(scratch) as term:
         term.run(
             "1-a", term.download([(1, "Ann", 901, "2020-10-20 12:00:00 Z", "one")])
         )
         roster = term.write("../l.csv", f"{CANVAS}Ann,1,901,s,N/A,,,\n")
         output = term.run("export", "1-a", "canvas", "--roster", roster)
-        assert "Canvas hides these grades" in output and "different" not in output
+        assert "Ann: N/A in the LMS, 10 here" in output
         assert len(term.rows("grades/lab1-a/export/canvas.csv")) == 1, "the maximum"

@@ -124,6 +124,7 @@ def test_regrading_one_student_changes_no_other_students_files(out):
     after = all_files(out)
     changed = {n for n in before if after.get(n) != before[n]}
     assert set(after) == set(before) and changed == {
+        ".generated.json",
         "students/lab1/bob.json",
         "pages/bob.html",
         "index.html",

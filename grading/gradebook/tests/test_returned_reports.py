@@ -1,9 +1,10 @@
 """Tests that an export has only the reports that students still lack."""
+import shutil
 import zipfile
 
 import pytest
 
-from grading.gradebook.tests.stored_term import CANVAS, StoredTerm
+from grading.gradebook.tests.stored_term import CANVAS, NOT_IMPORTED, StoredTerm
 
 OUT = "grades/lab1-a"
 ZIP = f"{OUT}/export/canvas-reports.zip"
@@ -31,7 +32,7 @@ def authors(path):
 def exported(term, anns_points="", bobs_points=""):
     rows = f"Ann Ames,1,901,s,{anns_points},,,\nBob Birch,2,902,s,{bobs_points},,,\n"
     roster = term.write("../l.csv", CANVAS + rows)
-    term.run("export", "1-a", "canvas", "--roster", roster)
+    term.run("export", "1-a", "canvas", "--roster", roster, NOT_IMPORTED)
     return authors(term.top / ZIP) if (term.top / ZIP).exists() else []
 
 
@@ -80,6 +81,11 @@ def test_a_correction_that_is_undone_may_have_been_uploaded(term):
     for students in [901], []:
         comment(term, *students)
         assert exported(term, 10) == ["amesann"]
+
+
+def test_deleting_the_whole_directory_delivers_no_report(term):
+    shutil.rmtree(term.top / OUT / "export")
+    assert exported(term, 10) == ["amesann"]
 
 
 def test_a_zip_that_the_grader_has_removed_was_not_delivered(term):

@@ -12,6 +12,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from grading.commands import export, report
+from grading.commands.answers import Answers
 from grading.commands.term import (
     deadline_commands,
     editions,
@@ -51,10 +52,12 @@ SETTINGS = """format = 1
 name = "<i>Systèmes</i>"
 zone = "Europe/Berlin"
 [late]
+percent_a_day = 10
 free_days = 2
 [lab.2]
 due = "2026-10-12"
 """
+WITHOUT_PENALTY = SETTINGS.replace("percent_a_day = 10\nfree_days = 2\n", "")
 TESTS = [
     {"name": name, "title": f"s: {name}", "part": part, "points": worth}
     for name, part, worth in (
@@ -266,7 +269,9 @@ def test_the_caps_reach_the_handout_and_the_preview_of_an_upgrade(scratch):
     "reveal, shown", [("points", []), ("names", ["Put"]), ("all", ["Put", "forged"])]
 )
 def test_hidden_tests_stay_hidden_until_they_are_revealed(scratch, reveal, shown):
-    out = a_term(scratch, SETTINGS + f'reveal = "{reveal}"').deadlines[0].directory
+    out = (
+        a_term(scratch, WITHOUT_PENALTY + f'reveal = "{reveal}"').deadlines[0].directory
+    )
     result = a_result("ann", "ann")
     result.tests[0].hidden = True
     store(out, result)
@@ -310,7 +315,7 @@ def test_manual_points_and_overrides_for_everyone_count(place):
 
 
 def test_unread_work_is_not_zero(scratch):
-    term = a_term(scratch)
+    term = a_term(scratch, WITHOUT_PENALTY)
     out = term.deadlines[0].directory
     write(scratch, "roster.csv", CANVAS.replace("Roe,", "=<b>"))
     store(
@@ -327,8 +332,7 @@ def test_unread_work_is_not_zero(scratch):
     assert "Eva" not in read(out, "export/canvas.csv")
     assert "tests" not in json.loads(read(out, "export/gradescope/e.json"))
     write(out, "overrides.csv", OVERRIDES + "e,set,0,,unreadable\n")
-    write(scratch, "roster.csv", CANVAS)  # a new download
-    export.export(out, "2", "canvas")
+    export.export(out, "2", "canvas", given=Answers(["export"], was_imported=False))
     assert "Eva" in read(out, "export/canvas.csv")
 
 
@@ -471,7 +475,7 @@ def test_other_tables_do_not_replace_the_class_list(scratch, name, text, said):
 
 def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
     monkeypatch.setattr(deadline_commands, "check_corrected", lambda _: None)
-    term = a_term(scratch, SETTINGS + "manual = {style = 20}")
+    term = a_term(scratch, WITHOUT_PENALTY + "manual = {style = 20}")
     out = term.deadlines[0].directory
     write(
         scratch,
@@ -481,7 +485,7 @@ def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
     )
     write(out, "manual.csv", "student,style,comment\na,10\n")
     store(out, a_result("a", "Ann A"), a_result("b", "Bob B"))
-    whole_term.run_export(term, Namespace(roster=None, column=""), "canvas")
+    whole_term.run_export(term, Namespace(roster=None, column="", answer=[]), "canvas")
     said = capsys.readouterr().err
     assert ", scaled from 120 to 12\n" in said
     assert "left out (lab 2: manual.csv lacks style): Bob B\n" in said
@@ -493,7 +497,7 @@ def test_exports_explain_their_numbers_and_gaps(scratch, capsys, monkeypatch):
 
 
 def test_the_settings_can_name_a_deadlines_grade_column(scratch):
-    out = a_term(scratch).deadlines[0].directory
+    out = a_term(scratch, WITHOUT_PENALTY).deadlines[0].directory
     write(
         out,
         "roster.csv",
@@ -502,7 +506,7 @@ def test_the_settings_can_name_a_deadlines_grade_column(scratch):
     )
     store(out, a_result("j", "jdoe"), a_result("e", "Eva Müller"))
     assert "lab.2.column" in error_of(export.export, out, "2", "brightspace")
-    a_term(scratch, SETTINGS + 'column = "Views"')
+    a_term(scratch, WITHOUT_PENALTY + 'column = "Views"')
     export.export(out, "2", "brightspace")
     assert '"45"' in read(out, "export/brightspace.csv")
     write(out, "roster.csv", MOODLE)

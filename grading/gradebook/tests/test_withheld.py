@@ -90,7 +90,7 @@ def test_an_old_zip_is_removed_if_all_reports_are_withheld(book):
 
 
 def test_the_instructor_is_told_the_doubt(book, capsys):
-    export.write_export(book, "junit")
+    export.write_export(book, "junit", None)
     assert f"Ann has no final points: {DOUBT}" in capsys.readouterr().err
     assert DOUBT in gradebook_csv.render_gradebook(book).decode()
     assert (

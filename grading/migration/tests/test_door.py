@@ -53,6 +53,9 @@ def test_the_backup_has_exactly_the_files_that_were_changed(term, name):
     kept = {
         path.replace(f"{BACKUP}/", ""): after[path] for path in after if BACKUP in path
     }
+    tables = "gradebook.csv", "term.csv"  # the next report would replace any edits
+    changed |= {path: data for path, data in before.items() if path.endswith(tables)}
+    changed = {path: changed[path] for path in changed if not path.endswith("format")}
     assert changed and {path: kept[path] for path in kept.keys() & before} == changed
     assert any(path.endswith("format") for path in after)
     migrate(str(term.top))

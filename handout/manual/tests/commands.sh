@@ -32,7 +32,8 @@ in_lab() { # DIRECTORY
 # Writes the manual's example course.toml, for lab 1 only.
 settle() {
     sed -n '/^format = 2/,/^\[lab.2\]/{/^\[lab.2/d;p}' \
-        "$course/docs/teach/term.md" >course.toml
+        "$course/docs/teach/term.md" >course.toml &&
+        printf '%s\n' '[late]' 'percent_a_day = 10' 'free_days = 1' >>course.toml
 }
 
 in_term() {

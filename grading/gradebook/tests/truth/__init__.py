@@ -7,6 +7,7 @@
     lms/              Canvas, Gradescope and Moodle
     desk.py           commands and files, the only contact with the grader
     instructor.py     grades, exports and decides
+    exporter.py       the instructor's careless exports, imports and typed grades
     remedies.py       what the instructor does about each doubt
     invariants.py     what must hold after an export, and at the end
     timeline.py       the events of one term

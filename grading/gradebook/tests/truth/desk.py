@@ -24,21 +24,23 @@ from grading.gradebook.tests.truth.world import (
     World,
 )
 
-KEPT = "until you empty their cells"
+# How the headings begin under which an export lists both numbers.
+CHANGED = "these grades have changed only in the LMS"
+ASKED = "the LMS has other grades"
+DEDUCTED_AGAIN = "Canvas would deduct from the totals"
+IGNORED = "Canvas may show these points only after a deduction"
+NOT_SHOWN = "the roster does not show the last export"
+EDITED = "has your edits of a generated file"
+NO_EFFECT = "has no effect"
 NO_ROW = "the roster has no row"
 LOCKED = "the gradebook locks or overrides"
-IGNORED = "Canvas ignores an import"
-DEDUCTED = "taken for Canvas's deduction"
-ZEROS = "points replace the 0"
 COPIED = "Assign Grades to Each Student Individually"
 NEEDS_POINTS = "the worksheet has no maximum grade"
 MISFIT = "does not fit the due date"
 ALL_EXCUSED = "no deadline counts"  # no total exists, so none is withheld
 DOUBT_PATTERNS = [  # the groups are a doubt and its students
     r"^left out \((.*)\): (.*)$",
-    rf"^.*({KEPT}): (.*)$",
     rf"^({NO_ROW}).* `term table`: (.*)$",
-    rf"^({IGNORED}).* gradebook: (.*)$",
 ]
 HEADERS = {
     "late.csv": ["rule", "value", "student"],
@@ -66,10 +68,10 @@ class Export:
     has_fresh_list: bool
     text: str  # what the command printed
     locked: list[Person]  # named as having no row for that reason
-    deducted: list[Person]  # named because a row replaces a lower grade
-    zeros: list[Person]  # named because a row replaces a 0
+    changed: list[Person]  # named because only the system's grade has changed
     reports: dict[str, bytes]  # the zip's files, by path
     to_paste: list[tuple[str, str]]  # each line for this column, with its instruction
+    has_old_roster: bool = False  # a copy from before the last import
 
     @property
     def points(self) -> dict[Person, str]:
@@ -309,6 +311,23 @@ class Desk:
                     doubts.setdefault(person, []).append(doubt)
         return doubts
 
+    def listed_below(self, heading: str, column: Column) -> list[Person]:
+        """Returns the students whom the last command lists with both numbers."""
+        return [
+            person
+            for instruction, lines in INSTRUCTION.findall(self.output)
+            if instruction.startswith(f"lab {name_of(column)}: {heading}")
+            for name in re.findall(r"    (.*): \S+ in the LMS", lines)
+            for person in self.people_in(name)
+        ]
+
+    def questions(self, column: Column) -> dict[Person, list[str]]:
+        return {
+            person: [heading]
+            for heading in (ASKED, DEDUCTED_AGAIN, IGNORED)
+            for person in self.listed_below(heading, column)
+        }
+
     def named_after(self, message: str, output: str) -> list[Person]:
         listings = re.findall(f"{message}[^:]*: (.*)", output)
         return [person for listing in listings for person in self.people_in(listing)]
@@ -349,12 +368,11 @@ class Desk:
                 Export(
                     column,
                     {keys[key]: row for key, row in rows.items()},
-                    self.doubts_in(about),
+                    self.questions(column) | self.doubts_in(about),
                     is_fresh,
                     about,
                     self.named_after(LOCKED, about),
-                    self.named_after(DEDUCTED, about),
-                    self.named_after(ZEROS, about),
+                    self.listed_below(CHANGED, column),
                     self.reports(column),
                     self.lines_to_paste(column),
                 )

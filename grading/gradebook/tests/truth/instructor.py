@@ -9,16 +9,17 @@ from collections import Counter, defaultdict
 
 from grading.gradebook.tests.stored_term import PARTS, Interruption, edition
 from grading.gradebook.tests.truth.desk import (
-    COPIED,
     MISFIT,
     NEEDS_POINTS,
+    NO_EFFECT,
     Desk,
     Export,
     Failure,
     Refusal,
 )
+from grading.gradebook.tests.truth.exporter import Exporter
 from grading.gradebook.tests.truth.received import Document
-from grading.gradebook.tests.truth.systems import Column, Row, content, name_of
+from grading.gradebook.tests.truth.systems import Column, content
 from grading.gradebook.tests.truth.true_grade import (
     ADJUSTMENTS,
     TEST_OR_PART,
@@ -79,7 +80,9 @@ class Grading:
 
 
 class Instructor:
-    def __init__(self, desk: Desk, rng: random.Random) -> None:
+    def __init__(self, desk: Desk, rng: random.Random, export_and_import) -> None:
+        """export_and_import: takes a column and answers, and checks the outcome."""
+        self.export_and_import = export_and_import
         self.desk, self.rng = desk, rng
         self.world, self.system = desk.world, desk.system
         self.lines: dict[tuple[Deadline, str], list[Line]] = defaultdict(list)
@@ -89,6 +92,7 @@ class Instructor:
         self.authors: dict[Deadline, set[tuple]] = defaultdict(set)  # who.csv
         self.counts: Counter[str] = Counter()
         self.shuffles_rows = rng.random() < 0.7  # whenever a file is saved
+        self.exporter = Exporter(self)
 
     def truth(self) -> Truth:
         return Truth(self.world, self.desk.received)
@@ -253,14 +257,14 @@ class Instructor:
         if self.desk.is_graded(deadline) and self.rng.random() < 0.3:
             self.desk.run("report", deadline.name)
 
-    def export(self, column: Column) -> list[Export]:
+    def export(self, column: Column, answers: list[str]) -> list[Export]:
         """Exports one deadline, or with None the whole term."""
         try:
-            return self.try_to_export(column)
+            return self.try_to_export(column, answers)
         except Refusal as refusal:
             if NEEDS_POINTS not in str(refusal) or not self.replace_scales():
                 raise
-        return self.try_to_export(column)
+        return self.try_to_export(column, answers)
 
     def replace_scales(self) -> bool:
         """Returns whether Moodle, or a worksheet that the grader has, had one."""
@@ -275,7 +279,7 @@ class Instructor:
                     self.report_with_list(column)
         return had_scale
 
-    def try_to_export(self, column: Column) -> list[Export]:
+    def try_to_export(self, column: Column, answers: list[str]) -> list[Export]:
         kind = self.system.export_format
         if column is not None:
             words = ["export", column.name, kind]
@@ -284,8 +288,7 @@ class Instructor:
             self.give_missing_worksheets()
             if self.system.has_list_per_deadline and self.rng.random() < 0.15:
                 self.pass_a_labs_worksheet(words)
-        self.run_with_list(*words, roster=self.system.gradebook(column))
-        return self.desk.exports(column)
+        return self.exporter.export(column, words, answers)
 
     def pass_a_labs_worksheet(self, words: list[str]) -> None:
         """Unless it is refused, no import file may have another's participants."""
@@ -293,7 +296,7 @@ class Instructor:
             self.counts["a lab's worksheet for the total"] += 1
             with contextlib.suppress(Refusal):
                 self.desk.run(*words, "--roster", self.system.gradebook(deadline).path)
-                self.desk.exports(None)
+                self.exporter.note_files(self.desk.exports(None))
 
     def give_missing_worksheets(self) -> None:
         if not self.system.has_list_per_deadline:
@@ -529,7 +532,7 @@ class Instructor:
         if not label:
             return
         kind = self.rng.choice([Kind.PICK, Kind.WAIVER])
-        if upload is not uploads[-1]:
+        if upload is not uploads[-1] or not self.takes_late_entries(deadline):
             kind = Kind.PICK
         cells = ["days", "0", label]
         if kind is Kind.PICK:
@@ -576,12 +579,44 @@ class Instructor:
         day = max(deadline.due, deadline.due_in_system, *days)
         day += datetime.timedelta(self.rng.randint(1, 3))
         where = self.rng.choice(["the course system", "late.csv", "both"])
+        if where != "the course system" and not self.takes_late_entries(deadline):
+            self.expect_no_effect(deadline, ["due", str(day)], person)
+            where = "the course system"
         extension = Extension(person, day, is_in_system=where != "late.csv")
         deadline.extensions.append(extension)
         self.world.record(f"{deadline.name}: {person} may upload until {day} ({where})")
         if where != "the course system":
             self.enter_extension(deadline, extension)
             self.maybe_report(deadline)
+
+    def takes_late_entries(self, deadline: Deadline) -> bool:
+        return self.world.late.charge or self.world.rules(deadline).charge
+
+    def expect_no_effect(
+        self, deadline: Deadline, cells: list[str], person: Person
+    ) -> None:
+        """If the system deducts, an entry about lateness must be refused."""
+        if not self.desk.is_graded(deadline):
+            return
+        line = Line([*cells, self.student_cell(deadline, person)], None)
+        self.add_line(deadline, "late.csv", line)
+        error = ""
+        try:
+            self.desk.run("report", deadline.name)
+        except Refusal as refusal:
+            error = str(refusal)
+        if NO_EFFECT not in error:
+            raise Failure(f"{deadline.name}: {line.cells} is accepted without effect")
+        self.remove_line(deadline, "late.csv", line)
+        self.counts["entry without effect"] += 1
+
+    def move_late_entries_to_system(self, deadline: Deadline) -> None:
+        for line in list(self.lines[deadline, "late.csv"]):
+            if line.cells[0] != "attempt":
+                self.remove_line(deadline, "late.csv", line)
+            if isinstance(line.about, Extension):
+                line.about.is_in_system = True
+                self.desk.received.extensions.discard(line.about)
 
     def postpone(self, deadline: Deadline) -> None:
         deadline.due += datetime.timedelta(self.rng.randint(1, 2))
@@ -607,6 +642,8 @@ class Instructor:
             deadline.own_rules = random_own_rules(self.rng, self.world.late)
             deadline.own_rules["grace_minutes"] = grace
             self.world.record(f"{deadline.name}: {deadline.own_rules}")
+            if not self.takes_late_entries(deadline):
+                self.move_late_entries_to_system(deadline)
         self.desk.write_settings()
         self.desk.run("term", "check")
         self.counts["new late rules"] += 1
@@ -615,6 +652,7 @@ class Instructor:
         """Raises a student's free days for the term, in any deadline's late.csv. If an
         earlier line has another number, no command may work until it is removed."""
         if not self.world.late.charge:
+            self.expect_no_effect(deadline, ["free days", "3"], person)
             return
         if person not in self.desk.listed:
             self.give_class_list()
@@ -688,54 +726,3 @@ class Instructor:
             raise Failure(f"the command did not stop before any change: {error}")
         self.remove_line(deadline, "late.csv", line)
         self.counts["mistake"] += 1
-
-    # --- the course system's gradebook ---
-
-    def type_grade(self, column: Column, person: Person) -> None:
-        """Typing the last export's points is the same as importing them."""
-        cell = self.system.cells[column, person]
-        choices = cell.exported[:-1] * 3 + ["12.00", "33.00"]
-        if column and self.system.export_format == "canvas":
-            choices.append("EX")
-        text = self.rng.choice(choices)
-        if self.system.as_shown(column, text) == self.system.as_shown(
-            column, cell.text
-        ):
-            return
-        self.system.type_in(column, person, text)
-        if cell.text != text:
-            return
-        last = [self.system.as_shown(column, each) for each in cell.exported[-1:]]
-        cell.is_typed = [self.system.as_shown(column, text)] != last
-        self.world.record(f"{name_of(column)}: types {text} for {person} in the system")
-        self.counts["typed grade"] += 1
-
-    def import_row(self, column: Column, person: Person, row: Row) -> None:
-        before = self.system.shown(column, person)
-        self.system.import_row(column, person, row)
-        latest = self.system.latest_upload(column, person)
-        # A cell that stays as it was may have been typed back by hand.
-        has_changed = before != self.system.shown(column, person)
-        is_known = has_changed and latest in self.desk.received.downloaded
-        self.system.cells[column, person].is_deduction_known = is_known
-
-    def take_to_system(self, export: Export, agreed: dict[Person, float]) -> bool:
-        """Imports the file, or not yet; returns which. agreed: the points of the
-        students who have a row, or need none."""
-        column = export.column
-        is_imported = export.has_fresh_list and self.rng.random() < 0.75
-        if is_imported:
-            if COPIED in export.text and column:
-                self.system.grade_individually(column)
-            for person, row in export.rows.items():
-                self.import_row(column, person, row)
-            self.world.record(f"imports {name_of(column)}")
-        for person, points in agreed.items():
-            cell, text = self.system.cells[column, person], f"{points:.2f}"
-            if [text] != cell.exported[-1:]:
-                cell.exported.append(text)
-            if cell.is_typed and cell.text != text == self.system.shown(column, person):
-                self.system.keep_score(column, person)
-            if self.system.has_points(column, person, points):
-                cell.is_typed = False
-        return is_imported

@@ -12,14 +12,16 @@ I8  If a grade differs from its last export, a command has announced the change.
 I9  A withdrawn download changes no grade (see instructor.py).
 I10 A remedy is printed for pasting, and changes no one else's grade (see remedies.py).
 I11 Each output is that of a fresh computation (see afresh.py).
+I12 An edited generated file stops the export, and is kept (see exporter.py).
+I13 In the end, the course system shows the grade that the instructor means.
 """
 
 import re
 
-from grading.gradebook.tests.truth.desk import Desk, Export, Failure, points_in
+from grading.gradebook.tests.truth.desk import CHANGED, Desk, Export, Failure, points_in
 from grading.gradebook.tests.truth.systems import Column, name_of
-from grading.gradebook.tests.truth.true_grade import Grade, Truth, term_total
-from grading.gradebook.tests.truth.world import DOMAIN, Deadline, Person
+from grading.gradebook.tests.truth.true_grade import TOTALS, Grade, Truth, term_total
+from grading.gradebook.tests.truth.world import DOMAIN, Deadline, Kind, Person
 
 NOTHING = "handed in nothing"
 STRANGER = "not on the roster"  # the author of an unmatched submission
@@ -42,6 +44,10 @@ class Check:
     def __init__(self, desk: Desk) -> None:
         self.desk, self.world, self.system = desk, desk.world, desk.system
         self.truth = Truth(desk.world, desk.received)
+        self.changed = {  # by the last command's output
+            column: desk.listed_below(CHANGED, column)
+            for column in desk.world.deadlines
+        }
         self.graded = [each for each in self.world.deadlines if desk.is_graded(each)]
 
     def export(self, export: Export) -> dict[Person, float]:
@@ -55,7 +61,8 @@ class Check:
                 continue
             agreed[person] = points
             if export.column is None:
-                self.no_other_grade_is_entered(person)
+                for deadline in self.counted(person):
+                    self.override(deadline, person)
             else:
                 self.announcement(export.column, person, points)
             if person in export.rows:
@@ -104,35 +111,55 @@ class Check:
         if person in export.locked:
             self.override(export.column, person)
             return None
+        if export.has_old_roster or self.rightly_differs(export, person, points):
+            return None
         if not self.needs_no_row(export, person, points):
             raise Failure(f"I2: {expected}; got neither points nor a doubt")
         return points
+
+    def rightly_differs(self, export: Export, person: Person, points: float) -> bool:
+        """Whether the system keeps a typed grade, and the instructor knows that."""
+        cell = self.system.cells[export.column, person]
+        if not export.has_fresh_list:
+            return cell.is_kept or person in export.changed
+        if not cell.is_typed:
+            return False
+        looks_right = self.system.shown(export.column, person) == f"{points:.2f}"
+        return looks_right or cell.is_kept or person in export.changed
 
     def needs_no_row(self, export: Export, person: Person, points: float) -> bool:
         column = export.column
         if not export.has_fresh_list:
             listed = self.desk.received.worksheet(column).grades.get(person, "")
             return self.system.looks_like(column, listed, points)
-        if self.system.has_points(column, person, points):
-            return True
-        if self.system.shown(column, person) == f"{points:.2f}":
-            # Canvas's deduction from something else has left these points. If the
-            # grader charges, it expects no deduction, and they look typed.
-            charges = column is not None and self.world.rules(column).charge
-            return points == 0 or charges or self.system.cells[column, person].is_typed
-        return self.looks_deducted(column, person, points)
+        return self.shows_points(column, person, points)
 
-    def looks_deducted(self, column: Column, person: Person, points: float) -> bool:
-        """The manual's limit: if Canvas charges, a late student's grade below the
-        exported points is taken for a deduction, even if it was typed."""
+    def is_final(self, column: Column, person: Person) -> bool:
+        """Whether the system must deduct nothing from a student's points."""
+        if column is None or self.world.rules(column).charge:
+            return True
+        team = column.team_of(person)
+        return any(
+            each.kind in (*TOTALS, Kind.ANSWER) and each.is_about(person, team)
+            for each in column.decisions
+        )
+
+    def shows_points(self, column: Column, person: Person, points: float) -> bool:
+        """Whether the system has these points, less a deduction that is its job."""
+        shown = self.system.shown(column, person)
+        if self.is_final(column, person) or points == 0:
+            return self.system.looks_like(column, shown, points)
+        return self.system.has_points(column, person, points)
+
+    def is_deducted_again(self, column: Column, person: Person, points: float) -> bool:
+        """Counts only lateness that every download has shown to the grader."""
         if column is None or self.world.rules(column).charge:
             return False
-        shown = self.system.shown(column, person)
-        exported = self.system.cells[column, person].exported
-        if f"{points:.2f}" not in exported or shown == exported[-1]:
-            return False
-        is_lower = shown not in ("", "EX") and float(shown) < points
-        return is_lower and self.system.was_late(column, person)
+        latest = self.system.latest_upload(column, person)
+        uploads = self.desk.uploads_by_path.items()
+        marks = {"_LATE_" in path for path, upload in uploads if upload is latest}
+        deduction = self.system.deduction(column, person, points)
+        return marks == {True} and deduction > 0 and self.is_final(column, person)
 
     def row(self, export: Export, person: Person) -> None:
         column, row = export.column, export.rows[person]
@@ -141,17 +168,44 @@ class Check:
             raise Failure(f"I4: {where}: a row for an overridden grade")
         if not export.has_fresh_list:
             return
-        is_hidden = cell.is_typed and person in export.deducted  # see looks_deducted
-        if not is_hidden and not self.system.would_change(column, person, row):
-            raise Failure(f"I6: {where}: the row changes nothing")
-        if person in export.zeros and self.system.shown(column, person) == "0.00":
-            return  # Canvas may have deducted all of a typed grade
-        if cell.is_typed and person not in export.deducted:
+        if not export.has_old_roster and not self.system.would_change(
+            column, person, row
+        ):
+            if self.system.shown(column, person) == cell.text:
+                raise Failure(f"I6: {where}: the row changes nothing")
+        if self.is_deducted_again(column, person, float(row["points"])):
+            raise Failure(f"I13: {where}: the system deducts from a total that is set")
+        if cell.is_typed:
             if not self.system.has_points(column, person, float(row["points"])):
                 raise Failure(
                     f"I4: {where}: importing {row['points']} overwrites the typed "
                     f"{cell.text}; earlier exports had {cell.exported}"
                 )
+
+    def in_system(self) -> int:
+        """Checks I13 once nothing is withheld. Returns the number of grades."""
+        count = 0
+        for column in *self.graded, None:
+            for person in self.world.enrolled:
+                points = self.meant_points(column, person)
+                cell = self.system.cells[column, person]
+                if points is None or (points == 0 and not cell.text):
+                    continue
+                if (column, person) in getattr(self.system, "overrides", ()):
+                    continue  # see override()
+                if not cell.is_typed and not self.shows_points(column, person, points):
+                    shown = self.system.shown(column, person)
+                    raise Failure(
+                        f"I13: {name_of(column)}, {person}: the system shows {shown} "
+                        f"for {cell.text}, but {points} is meant"
+                    )
+                count += 1
+        return count
+
+    def meant_points(self, column: Column, person: Person) -> float | None:
+        if column is None:
+            return self.total_in_system(person)
+        return exportable(self.truth.grades[column, person])
 
     def entered(self, column: Column) -> dict[Person, str]:
         return {one: self.system.cells[column, one].text for one in self.world.enrolled}
@@ -220,27 +274,34 @@ class Check:
         return None if None in points.values() else term_total(points)
 
     def total_in_system(self, person: Person) -> float | None:
-        """Rule 8: if Canvas charges, an exported total uses Canvas's grades."""
+        """Rule 8: an exported total uses the grades that stay in the system."""
         if self.true_total(person) is None:
             return None
         return term_total(
             {
-                deadline: self.after_deduction(deadline, person, grade)
+                deadline: self.final_grade(deadline, person, grade)
                 for deadline, grade in self.counted(person).items()
             }
         )
 
-    def after_deduction(
-        self, deadline: Deadline, person: Person, grade: Grade
-    ) -> float:
-        points = grade.points or 0
-        if self.world.rules(deadline).charge:
+    def final_grade(self, deadline: Deadline, person: Person, grade: Grade) -> float:
+        """On Moodle, a total rests on the deadline's last worksheet."""
+        points, cell = grade.points or 0, self.system.cells[deadline, person]
+        shown = self.system.shown(deadline, person)
+        if self.system.has_list_per_deadline:
+            worksheet = self.desk.received.worksheet(deadline)
+            if person in worksheet.overridden:
+                return points  # see override()
+            shown = worksheet.grades.get(person, "")
+            stays = cell.is_kept or person in self.changed[deadline]
+            is_other = shown and not self.system.looks_like(deadline, shown, points)
+            return float(shown) if stays and is_other else points
+        if cell.is_typed and shown != "EX":
+            return float(shown)
+        if self.is_final(deadline, person):
             return points
-        if self.system.shown(deadline, person) == f"{points:.2f}":
-            return points
-        has_points = self.system.has_points(deadline, person, points)
-        if has_points or self.looks_deducted(deadline, person, points):
-            return float(self.system.shown(deadline, person))
+        if self.system.has_points(deadline, person, points):
+            return float(shown)
         if self.desk.received.counts(self.system.latest_upload(deadline, person)):
             return points - self.system.deduction(deadline, person, points)
         return points
@@ -258,24 +319,6 @@ class Check:
                 f"I4: {deadline.name}, {person}: {grade} counts, but the gradebook "
                 f"overrides it with {points}"
             )
-
-    def no_other_grade_is_entered(self, person: Person) -> None:
-        for deadline, grade in self.counted(person).items():
-            self.override(deadline, person)
-            cell, points = self.system.cells[deadline, person], exportable(grade)
-            if self.system.has_list_per_deadline or not cell.is_typed:
-                continue  # on Moodle, the total's list does not show the other grades
-            shown = self.system.shown(deadline, person)
-            if (
-                self.system.has_points(deadline, person, points)
-                or shown == f"{points:.2f}"
-            ):
-                continue
-            if not self.looks_deducted(deadline, person, points):
-                raise Failure(
-                    f"I4: {deadline.name}, {person}: the total is exported with "
-                    f"{grade}, but {cell.text} was typed"
-                )
 
     # --- the grader's own tables ---
 

@@ -39,7 +39,7 @@ Row = dict[str, str]
 class Cell:
     text: str = ""  # as it was entered
     is_typed: bool = False  # entered by hand, and no export agrees with it
-    is_deduction_known: bool = False  # the import changed it, for a graded upload
+    is_kept: bool = False  # the instructor has answered that it stays
     exported: list[str] = dataclasses.field(default_factory=list)  # oldest first
 
 
@@ -203,6 +203,9 @@ class System:
     def deduction(self, column: Column, person: Person, points: float) -> float:
         """Returns what the system would deduct from these points, for lateness."""
         return 0
+
+    def remove_late_status(self, deadline: Deadline, person: Person) -> None:
+        """Ends the system's deduction for a student's team."""
 
     def recipients(self, deadline: Deadline, path: str) -> list[Person] | None:
         """Returns who gets this file of the reports' zip; None: that is unknown."""

@@ -19,7 +19,7 @@ from grading.gradebook.tests.truth.desk import Failure
 from grading.gradebook.tests.truth.timeline import Term
 
 # Terms with many kinds of doubts.
-DEFAULT_SEEDS = [2, 4, 8, 9, 11, 12, 17, 27, 144]
+DEFAULT_SEEDS = [1029, 1044, 1142, 1175, 1194, 1214, 1240]
 MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 # The default terms must contain these, or the test would pass without effort.
 EXPECTED = [
@@ -60,7 +60,19 @@ EXPECTED = [
     "doubt: may be outdated",
     "doubt: its late days depend on",
     "doubt: the submission could not be read",
-    "doubt: until you empty their cells",
+    "grade in the LMS",
+    "old roster",
+    "deleted export/",
+    "edited file",
+    "file that is not imported",
+    "typed grade with a deduction",
+    "entry without effect",
+    "answer: not-imported",
+    "doubt: the LMS has other grades",
+    "doubt: Canvas would deduct from the totals",
+    "remedy: keep",
+    "remedy: replace",
+    "remedy: one answer for all",
     "doubt: Canvas may deduct",
     "doubt: Moodle's gradebook locks",
     "doubt: the teams are those of an earlier roster",
@@ -81,7 +93,6 @@ EXPECTED = [
     "remedy: correct a part",
     "remedy: choose a meaning",
     "remedy: remove a line",
-    "remedy: adopt a typed grade",
 ]
 
 

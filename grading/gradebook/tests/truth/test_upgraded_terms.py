@@ -1,5 +1,6 @@
 """Installing this version keeps each grade that the last release has exported, apart
-from the corrections that docs/reference/versions.md lists.
+from the corrections that docs/reference/versions.md lists. It also keeps the record of
+these exports.
 
 That release plays its own random terms (released_player.py). After each of its exports,
 this version gets a copy of the term, and repeats the command.
@@ -10,6 +11,7 @@ import contextlib
 import io
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -18,9 +20,12 @@ from pathlib import Path
 import pytest
 
 from grading.commands.term.editions import Edition
-from grading.gradebook.scoring import doubts
+from grading.gradebook.exports.export_record import ExportRecord
+from grading.gradebook.ledger import disputes
+from grading.gradebook.records.journal import Journal
+from grading.gradebook.tests.stored_term import NOT_IMPORTED
 from grading.gradebook.tests.truth import test_true_grades
-from grading.gradebook.tests.truth.desk import MISFIT
+from grading.gradebook.tests.truth.desk import NO_EFFECT, NOT_SHOWN
 from grading.grader.intake import lab_releases
 from grading.migration import migrate
 from grading.support import version
@@ -30,9 +35,8 @@ pytestmark = pytest.mark.slow
 LAST_RELEASE = list(version.releases().values())[-1]
 PLAYER = Path(__file__).with_name("released_player.py")
 DEFAULT_SEED = 7
-QUESTION = "decide, in `action`"  # about a row of an old overrides.csv
-# The doubts of the listed corrections.
-CORRECTIONS = [doubts.OR_ALL_ON_TIME, doubts.NOT_IN_WORKSHEET]
+# The doubts of the listed corrections. The second follows the removal of an extension.
+CORRECTIONS = [disputes.NO_CLASS_DOWNLOAD, "outdated, since the due date has moved"]
 
 
 def seeds():
@@ -58,14 +62,48 @@ def shown_points(top, words):
     return grades
 
 
+def last_exports(top):
+    """Maps (directory, system, column, student) to the last recorded points."""
+    return {
+        (path.parent.parent, path.stem, title, student): points
+        for path in top.rglob("export/*.json")
+        for title, column in json.loads(path.read_bytes())["columns"].items()
+        for file in column["files"]
+        for student, points in file.items()
+    }
+
+
+def lost_exports(before):
+    return [
+        f"{directory.name} {title} {student}: the export of {points} is forgotten"
+        for (directory, system, title, student), points in before.items()
+        for record in [ExportRecord(Journal(str(directory)), system, title)]
+        if record.of(student).exported != points
+    ]
+
+
+def remove_entries_without_effect(refusal):
+    """Follows the step in versions.md for each row of late.csv that is named."""
+    named = re.findall(rf"(\S+late.csv):(\d+): .* {NO_EFFECT}", refusal)
+    for path, number in named:
+        lines = Path(path).read_text().splitlines(keepends=True)
+        lines[int(number) - 1] = "\n"
+        Path(path).write_text("".join(lines))
+    return bool(named)
+
+
 def repeat(term, words):
-    """If the export refuses its worksheet, only recomputes the grades."""
+    """The release's last file was not imported yet."""
+    answers = [] if "junit" in words else [NOT_IMPORTED]
     try:
-        term.run(*term.with_new_download(words))
+        term.run(*words, *answers)
     except AssertionError as refusal:
-        if MISFIT not in str(refusal):
+        if remove_entries_without_effect(str(refusal)):
+            repeat(term, words)
+        elif NOT_SHOWN in str(refusal):
+            term.run(*words, "--answer=imported")
+        else:
             raise
-        term.run("term", "table")
 
 
 def compare(copy):
@@ -82,10 +120,10 @@ def compare(copy):
         shutil.copytree(copy / "term", term.top, dirs_exist_ok=True)
         term.edition = term.draft = Edition(**export["edition"])
         term.set_clock(export["time"])
-        with contextlib.redirect_stdout(io.StringIO()) as listed:
+        recorded = last_exports(term.top)
+        with contextlib.redirect_stdout(io.StringIO()):
             migrate(str(term.top))
-        if QUESTION in " ".join(listed.getvalue().split()):
-            return 0, []
+        changes |= dict(enumerate(lost_exports(recorded)))
         for _ in range(2):  # the second command reads what the first has converted
             repeat(term, words)
             now = shown_points(term.top, words)
@@ -111,5 +149,7 @@ def test_exported_grades_outlast_an_upgrade(scratch):
         count += exported
         changes += changed
     print(f"{len(changes)} of {count} exported grades have changed")
-    unlisted = [line for line in changes if not any(map(line.endswith, CORRECTIONS))]
+    unlisted = [
+        line for line in changes if not any(text in line for text in CORRECTIONS)
+    ]
     assert count > 0 and unlisted == []

@@ -58,9 +58,12 @@ class Term:
             deadline.own_rules = random_own_rules(rng, self.world.late)
         self.system = system(self.world, stored.place, rng)
         self.desk = Desk(self.world, self.system, stored)
-        self.instructor = Instructor(self.desk, rng)
+        self.instructor = Instructor(self.desk, rng, self.export)
+        self.exporter = self.instructor.exporter
+        self.is_ending = False  # the instructor then imports every file
         self.habit = rng.choice(["at once", "at once", "late", "never"])
         self.events: list[Event] = []
+        self.has_imported = False  # whether a grade has changed in this round
 
     def setting(self) -> list[str]:
         lines = [self.system.setting(), f"remedies {self.habit}; {self.world.late}"]
@@ -125,12 +128,12 @@ class Term:
             (0.15, range(2, 8), self.decide_attempt),
             (0.1, range(2, 8), instructor.grade_by_hand),
             (0.04, range(-1, 8), instructor.excuse),
-            (0.12, range(1, 9), instructor.type_grade),
+            (0.2, range(1, 9), self.exporter.type_grade),
             *self.system.surprises(deadline),
         ]:
             self.maybe(chance, deadline, days, self.about, action, deadline, person)
         self.maybe(
-            0.02, deadline, range(9), self.about, instructor.type_grade, None, person
+            0.02, deadline, range(9), self.about, self.exporter.type_grade, None, person
         )
 
     def plan_instructor(self, deadline: Deadline) -> None:
@@ -146,6 +149,10 @@ class Term:
         self.maybe(0.1, deadline, range(2, 9), self.instructor.make_a_mistake, deadline)
         self.maybe(0.5, deadline, range(-3, 7), self.instructor.mix_up, deadline)
         self.maybe(0.4, deadline, range(0, 9), self.export_and_resolve, deadline)
+        self.maybe(0.3, deadline, range(1, 9), self.exporter.delete_exports, deadline)
+        self.maybe(
+            0.2, deadline, range(1, 9), self.exporter.edit_generated_file, deadline
+        )
 
     # --- events ---
 
@@ -214,20 +221,23 @@ class Term:
         if self.rng.random() < 0.6:
             self.export_and_resolve(deadline)
 
-    def export(self, column: Column) -> list[Export]:
-        exports = self.instructor.export(column)
+    def export(self, column: Column, *answers: str) -> list[Export]:
+        exports = self.instructor.export(column, list(answers))
         check = Check(self.desk)
         agreed = [check.export(export) for export in exports]
         if column is None:
             check.table()
         for export, points in zip(exports, agreed):
             before = check.entered(export.column)
-            if self.instructor.take_to_system(export, points):
+            if self.exporter.take_to_system(export, points, self.is_ending):
                 check.imported(export, points, before)
+                self.has_imported |= before != check.entered(export.column)
             self.instructor.counts["exported grade"] += len(export.rows)
             self.instructor.counts["repeated upload"] += check.repeated_uploads(export)
             self.instructor.counts.update(check.special_late_rules(export))
             self.instructor.counts["report"] += len(export.reports)
+        if any(export.has_old_roster for export in exports):
+            return self.export(column)  # its questions have no sensible answers
         self.record_doubts(exports)
         return exports
 
@@ -250,6 +260,7 @@ class Term:
             remedies.follow(self.instructor, exports)
 
     def export_everything(self) -> list[Export]:
+        self.has_imported = False
         if not self.system.has_list_per_deadline:
             return self.export(None)
         exports = []
@@ -265,9 +276,13 @@ class Term:
                 self.upload_first(deadline)
             if not self.desk.is_graded(deadline) or self.rng.random() < 0.3:
                 self.instructor.grade_new_download(deadline, is_careful=True)
+        self.is_ending = True
         for _ in range(ROUNDS_MAX):
             exports = self.export_everything()
-            if not has_doubts(exports):
+            if not has_doubts(exports) and not self.has_imported:
+                self.instructor.counts["grade in the LMS"] += Check(
+                    self.desk
+                ).in_system()
                 return
             remedies.follow(self.instructor, exports)
         doubts = [texts for export in exports for texts in export.doubts.values()]

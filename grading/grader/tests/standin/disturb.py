@@ -180,9 +180,8 @@ class Term:
         """Returns the points by student, without those that are withheld."""
         export = Path(self.out, "export/canvas.csv")
         export.unlink(missing_ok=True)
-        Path(self.roster).touch()  # as if it were downloaded again
         words = ["export", "1", "canvas", "--roster", self.roster, "--out", self.out]
-        self.grader.run(words)
+        self.grader.run([*words, "--answer=not-imported"])
         if not export.exists():
             return {}
         rows = csv.DictReader(export.read_text("utf-8-sig").splitlines())

@@ -43,7 +43,7 @@ class Canvas(System):
         self.zeroes_missing_work = rng.random() < 0.3
         self.first_due = {deadline: deadline.due for deadline in world.deadlines}
         self.graded_individually: set[Deadline] = set()
-        self.without_late_status: set[Deadline] = set()  # removed by the instructor
+        self.without_late_status: set[tuple[Deadline, Person]] = set()
         # The upload that was the latest when the grade was entered.
         self.graded: dict[tuple[Column, Person], Upload | None] = {}
 
@@ -72,7 +72,7 @@ class Canvas(System):
         self, deadline: Deadline, upload: Upload | None, points: float
     ) -> float:
         """Counts periods of 24 hours, and deducts a share of the maximum."""
-        if upload is None or deadline in self.without_late_status:
+        if upload is None or (deadline, upload.author) in self.without_late_status:
             return 0
         due = self.due_for(deadline, deadline.team_of(upload.author))
         late = upload.time - moment(due, "23:59:59")
@@ -83,10 +83,11 @@ class Canvas(System):
     def deduction(self, column: Column, person: Person, points: float) -> float:
         return self.late_deduction(column, self.latest_upload(column, person), points)
 
-    def was_late(self, deadline: Deadline, person: Person) -> bool:
-        """Whether a download may have marked the student's work as late."""
-        uploads = deadline.uploads_of(deadline.team_of(person))
-        return any(day_of(upload.time) > self.first_due[deadline] for upload in uploads)
+    def remove_late_status(self, deadline: Deadline, person: Person) -> None:
+        self.world.record(f"{deadline.name}: removes the status Late of {person}")
+        self.without_late_status |= {
+            (deadline, one) for one in deadline.team_of(person)
+        }
 
     def shown(self, column: Column, person: Person) -> str:
         """A late upload does not change a grade that is there."""
@@ -104,11 +105,6 @@ class Canvas(System):
         if len(self.graded_with(column, person)) > 1:
             self.grade_individually(column)
         self.enter(column, person, text)
-
-    def keep_score(self, deadline: Deadline, person: Person) -> None:
-        """Takes the score after the deduction for what was meant."""
-        self.cells[deadline, person].text = self.shown(deadline, person)
-        self.graded[deadline, person] = None
 
     def grade_individually(self, deadline: Deadline) -> None:
         if deadline not in self.graded_individually:
