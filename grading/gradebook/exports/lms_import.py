@@ -25,6 +25,7 @@ from grading.gradebook.exports.export_record import ExportRecord, LastFile
 from grading.gradebook.exports.feedback import worksheet_comment
 from grading.gradebook.exports.grade_column import (
     ZERO,
+    GradeColumn,
     find_grade_column,
     is_ungraded_attempt,
     normalize_cell,
@@ -40,7 +41,7 @@ from grading.gradebook.records.events import checksum
 from grading.gradebook.reports.class_remarks import name_list
 from grading.gradebook.scoring.doubts import NOT_IN_WORKSHEET
 from grading.gradebook.scoring.grades import Grade
-from grading.gradebook.scoring.points import format_number
+from grading.gradebook.scoring.points import Score, format_number
 from grading.support import terminal
 from grading.support.text import plural
 
@@ -100,7 +101,10 @@ class ImportFile:
         self.id_index = self.column.table.column(*self.lms.id_columns)
         # By uid, in the roster's order: a copy of the student's row, and its cell.
         self.roster_rows = {uid: self._copy_of_row(uid) for uid in self.roster.rows}
-        self.cells = {uid: self._cell_in(row) for uid, row in self.roster_rows.items()}
+        self.cells = {
+            uid: self._cell_in(self.column, row)
+            for uid, row in self.roster_rows.items()
+        }
         self.last_file = LastFile(list(self.cells.values()))
         # Whether an export of these students' points came after the roster arrived.
         self.has_used_roster = (
@@ -119,11 +123,11 @@ class ImportFile:
         row[self.id_index] = people.whole_number(row[self.id_index])
         return row
 
-    def _cell_in(self, row: list[str]) -> Cell:
-        record = self.record.of(row[self.id_index])
-        shown = normalize_cell(without_status(row[self.column.index]))
-        is_rounded = self.column.shows_rounded(row, record.exported, shown)
-        return Cell(record, shown, is_rounded)
+    def _cell_in(self, column: GradeColumn, row: list[str]) -> Cell:
+        student_id = row[column.table.column(*self.lms.id_columns)]
+        record = self.record.of(people.whole_number(student_id))
+        shown = normalize_cell(without_status(row[column.index]))
+        return Cell(record, shown, column.shows_rounded(row, record.exported, shown))
 
     @property
     def path(self) -> str:
@@ -186,7 +190,7 @@ class ImportFile:
         if self.lms.has_late_policy:
             is_late = is_late_in_canvas(grade)
             merge.is_penalized = is_late and self.book.rules.penalizes_lateness
-            merge.may_deduct = is_late and not merge.is_penalized
+            merge.may_deduct = is_late and not self.book.rules.percent_a_day
             merge.is_set = any(decision.sets_total for decision in grade.decisions)
         return merge
 
@@ -207,23 +211,28 @@ class ImportFile:
         if grade.excused or uid not in self.book.people.enrolled_uids:
             return
         if grade.score:
-            if not self._is_settled_elsewhere(uid, grade):
+            if not self._is_settled_elsewhere(uid, grade.score):
                 self._remark(NO_ROW, uid)
         elif grade.doubt != NOT_IN_WORKSHEET:
             self._remark_doubts(uid, grade)
 
-    def _is_settled_elsewhere(self, uid: str, grade: Grade) -> bool:
-        """Returns whether an export with another of Moodle's worksheets has dealt with
-        these points. The student is in another section, or has dropped the course."""
-        number = self.book.people.participant_numbers.get(uid)
-        for student_id, record in self.record.cells.items():
-            if people.number_of(student_id) == number:
-                shown = record.listed[0] if record.listed else record.exported
-                merge = self._merge_of(grade, Cell(record, shown), self.column.rows[0])
-                self._note_for_total(uid, merge)
-                is_settled = record.has_arrived and merge.outcome is Outcome.AGREED
-                return is_settled or merge.outcome is Outcome.KEPT
-        return False
+    def _is_settled_elsewhere(self, uid: str, score: Score) -> bool:
+        """Returns whether the student's last worksheet from Moodle needs no export. The
+        student is in another section, or has dropped the course."""
+        rosters = [each for each in self.book.people.rosters if uid in each.rows]
+        if not self.lms.is_worksheet or not rosters:
+            return False
+        table = rosters[-1].table
+        if not self.lms.accepts_roster(table):
+            return False
+        column = GradeColumn(table, table.column("grade"))
+        row = column.rows[rosters[-1].rows[uid].row]
+        cell = self._cell_in(column, row)
+        if cell.is_as_before and not (cell.record.has_arrived or cell.record.listed):
+            return False  # the worksheet is from before the last export
+        merge = Merge(cell, normalize_cell(column.format_score(row, score)))
+        self._note_for_total(uid, merge)
+        return merge.outcome in (Outcome.AGREED, Outcome.KEPT)
 
     # --- who gets a row ---
 

@@ -78,9 +78,10 @@ class Cell:
         return was_ours and self.is_as_before and not self.is_ours
 
     def forget_last_export(self) -> None:
-        """Undoes a row that was not imported. What it could replace still may be."""
+        """Undoes a row that was not imported. What it could replace still may be,
+        and the answer that it followed holds again."""
         record = self.record
-        record.listed, record.answer = record.rows.pop(), REPLACE
+        record.listed = record.rows.pop()
         record.replaceable, record.file = record.listed[0], 0
         self.is_rounded = False
 
@@ -97,9 +98,9 @@ class Merge:
 
     cell: Cell
     points: str
-    may_deduct: bool = False  # the LMS owns lateness, and marks the work as late
+    may_deduct: bool = False  # the work is late, and the LMS owns the daily penalty
     is_set: bool = False  # the instructor has set the total
-    is_penalized: bool = False  # the term owns lateness, and the LMS marks it too
+    is_penalized: bool = False  # the work is late, and the term has a late rule
 
     @property
     def pair(self) -> list[str]:
@@ -157,7 +158,7 @@ class Merge:
         record.rows.append(self.pair)
         record.file, record.replaceable = file, self.points
         record.has_arrived = False
-        record.listed, record.answer = [], ""
+        record.listed, record.answer = [], self.answer
 
     def record_no_row(self) -> None:
         """Records the two numbers if they differ, since the export lists them."""

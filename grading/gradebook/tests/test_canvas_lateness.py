@@ -72,6 +72,22 @@ def test_a_total_that_is_set_before_the_first_export_waits_too(term):
     assert canvas.exported() == {"s1": 0}
 
 
+def test_a_total_that_is_set_does_not_inherit_a_row_that_was_not_imported(term):
+    canvas = Canvas(term)
+    canvas.grade(late=["s2"], s2="two")
+    assert canvas.exported() == {"s2": 30}
+    canvas.override("s2,set,30,")
+    assert canvas.exported("not-imported") == {}
+    assert canvas.exported("replace=s2") == canvas.exported("not-imported") != {}
+
+
+def test_a_total_that_accepts_work_after_the_last_day_is_not_deducted(term):
+    canvas = Canvas(term, "last_day = 0")
+    canvas.grade(late=["s2"], s1="one", s2="two")
+    canvas.override("s2,set,30,")
+    assert canvas.exported() == {"s1": 10}
+
+
 def test_a_total_that_copies_the_lms_needs_no_answer(deducted):
     deducted.override("s2,set,32,")
     assert deducted.totals() == {"s1": 100, "s2": 80}

@@ -200,6 +200,19 @@ def test_a_grade_that_changes_back_in_another_section_is_named(script):
     assert steps_with(script, "the roster has no row") == [script.steps[-1].command]
 
 
+def test_a_grade_that_another_sections_worksheet_lacks_is_named(script):
+    for name in "Ann", "Max":
+        script.upload("1-b", name, "10-19 10:00", "one")
+    script.grade("1-b", "10-20 09:00")
+    script.export("1-b")
+    script.export("1-b")
+    script.type_in("1-b", "Max", None)
+    script.run("report", "1-b", "--roster", script.worksheet("1-b"))
+    del script.assignments["1-b"].participants[6:]
+    script.export("1-b")
+    assert steps_with(script, "the roster has no row") == [script.steps[-1].command]
+
+
 def test_a_grade_that_canvas_hides_gets_no_row(scratch):
     with StoredTerm(scratch) as term:
         term.run(

@@ -138,6 +138,9 @@ class Check:
         """Whether the system must deduct nothing from a student's points."""
         if column is None or self.world.rules(column).charge:
             return True
+        return self.has_set_total(column, person)
+
+    def has_set_total(self, column: Deadline, person: Person) -> bool:
         team = column.team_of(person)
         return any(
             each.kind in (*TOTALS, Kind.ANSWER) and each.is_about(person, team)
@@ -153,13 +156,13 @@ class Check:
 
     def is_deducted_again(self, column: Column, person: Person, points: float) -> bool:
         """Counts only lateness that every download has shown to the grader."""
-        if column is None or self.world.rules(column).charge:
+        if column is None or not self.has_set_total(column, person):
             return False
         latest = self.system.latest_upload(column, person)
         uploads = self.desk.uploads_by_path.items()
         marks = {"_LATE_" in path for path, upload in uploads if upload is latest}
         deduction = self.system.deduction(column, person, points)
-        return marks == {True} and deduction > 0 and self.is_final(column, person)
+        return marks == {True} and deduction > 0
 
     def row(self, export: Export, person: Person) -> None:
         column, row = export.column, export.rows[person]
