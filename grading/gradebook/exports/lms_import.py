@@ -211,7 +211,7 @@ class ImportFile:
         if grade.excused or uid not in self.book.people.enrolled_uids:
             return
         if grade.score:
-            if not self._is_settled_elsewhere(uid, grade.score):
+            if grade.doubt or not self._is_settled_elsewhere(uid, grade.score):
                 self._remark(NO_ROW, uid)
         elif grade.doubt != NOT_IN_WORKSHEET:
             self._remark_doubts(uid, grade)

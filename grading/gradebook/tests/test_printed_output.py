@@ -213,6 +213,17 @@ def test_a_grade_that_another_sections_worksheet_lacks_is_named(script):
     assert steps_with(script, "the roster has no row") == [script.steps[-1].command]
 
 
+def test_a_withheld_grade_of_another_section_is_named(script):
+    script.upload("1-b", "Ann", "10-19 10:00", "one")
+    script.upload("1-b", "Max", "10-19 10:00", None)
+    script.grade("1-b", "10-20 09:00")
+    script.type_in("1-b", "Max", 0)
+    script.export("1-b")
+    del script.assignments["1-b"].participants[6:]
+    script.export("1-b")
+    assert steps_with(script, "the roster has no row") == [script.steps[-1].command]
+
+
 def test_a_grade_that_canvas_hides_gets_no_row(scratch):
     with StoredTerm(scratch) as term:
         term.run(
