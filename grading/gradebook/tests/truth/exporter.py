@@ -167,6 +167,11 @@ class Exporter:
         if shown == self.system.as_shown(column, cell.text):
             return
         before = self.system.shown(column, person)
+        if text != "EX" and (
+            loss := self.system.deduction(column, person, float(text))
+        ):
+            if f"{float(text) - loss:.2f}" == before:
+                return  # no roster could show this grade
         self.system.type_in(column, person, text)
         if cell.text != text:
             return
