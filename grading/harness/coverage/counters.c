@@ -90,7 +90,7 @@ static void write_layout(void)
         write_layout();
         fd = open_file(path, O_CREAT);
     }
-    size_t size = (size_t)(counters_end - counters_begin) * sizeof(uint64_t);
+    size_t size = (uintptr_t)counters_end - (uintptr_t)counters_begin;
     if (fd >= 0 && syscall(SYS_ftruncate, fd, size) == 0)
         syscall(SYS_mmap, counters_begin, size, PROT_READ | PROT_WRITE,
                 MAP_SHARED | MAP_FIXED, fd, 0);
