@@ -167,7 +167,7 @@ def test_make_points_builds_with_the_original_header(top):
     before = contents(top)
     succeeds, said = make(top, "points", "PART=I")
     assert not succeeds and "of 20" not in said
-    assert "undefined reference to `is_word_byte'" in said
+    assert re.search(r"implicit declaration of function .is_word_byte", said)
     assert f"not graded: {APPS}" in said and contents(top) == before
 
     include(top, "util/word.h")
