@@ -22,10 +22,10 @@
 // From GCC's <gcov.h>, which clang-tidy cannot find. The function passes the
 // path and then the bytes of an object's .gcda file to the first two callbacks.
 struct gcov_info;
-void info_to_gcda(const struct gcov_info *, void (*)(const char *, void *),
-                  void (*)(const void *, unsigned, void *),
-                  void *(*)(unsigned, void *),
-                  void *) __asm__("__gcov_info_to_gcda");
+void counters_to_gcda(const struct gcov_info *, void (*)(const char *, void *),
+                      void (*)(const void *, unsigned, void *),
+                      void *(*)(unsigned, void *),
+                      void *) __asm__("__gcov_info_to_gcda");
 
 // counters.ld defines these.
 #pragma GCC visibility push(hidden)
@@ -74,7 +74,7 @@ static void write_layout(void)
         *at = (uint64_t)COUNTER_MARK << 32 | (uint64_t)(at - counters_begin);
     for (auto object = counted_begin; object < counted_end; object++) {
         gcda.head.bytes = 0;
-        info_to_gcda(*object, set_path, append, NULL, NULL);
+        counters_to_gcda(*object, set_path, append, NULL, NULL);
         syscall(SYS_write, fd, &gcda, sizeof gcda.head + gcda.head.bytes);
     }
     syscall(SYS_close, fd);
