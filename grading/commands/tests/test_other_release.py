@@ -16,7 +16,8 @@ from grading.grader.intake import lab_releases
 from grading.grader.intake.lab_releases import TOP, OtherLab, Releases
 from grading.grader.intake.own_grader import OwnGrader
 from grading.results import results
-from grading.support import storage, suites, version, workbench
+from grading.support import compiler, suites, version, workbench
+from grading.support.errors import Fatal
 
 pytestmark = pytest.mark.slow
 
@@ -117,16 +118,21 @@ def test_late_work_gets_the_points_of_the_release_that_was_handed_out(scratch):
     assert "graded: unsolved; now: unsolved" in said
 
 
-@pytest.mark.parametrize("wanted", [0, 98, 99])
-def test_a_lab_keeps_the_gcc_of_its_handout(scratch, monkeypatch, wanted):
-    """Only version 99 is installed, and it is the last in PATH."""
-    storage.write_whole(f"{scratch}/gcc", b"#!/bin/sh\necho 99\n", 0o755)
-    monkeypatch.setenv("PATH", f"{os.environ['PATH']}:{scratch}")
-    monkeypatch.setattr(OwnGrader, "gcc_version", lambda _: wanted)
-    # That grader sorts PATH again.
-    path = suites.system_first(OwnGrader(TOP, "", "").environment()["PATH"])
-    is_kept = os.path.samefile(shutil.which("gcc", path=path), f"{scratch}/gcc")
-    assert is_kept == (wanted == 99)
+def test_a_lab_keeps_the_gcc_of_its_handout(monkeypatch):
+    versions = {"gcc": 14, "/opt/old/gcc": 12, "/tmp/new/gcc": 99}
+    monkeypatch.setattr(compiler, "version_of", lambda gcc: versions.get(gcc, 0))
+    monkeypatch.setenv("PATH", f"{os.environ['PATH']}:/opt/old:/tmp/new")
+
+    def first_directory(wanted):
+        monkeypatch.setattr(OwnGrader, "gcc_version", lambda _: wanted)
+        path = OwnGrader(TOP, "", "").environment()["PATH"]
+        # That grader sorts PATH again.
+        return os.path.normpath(suites.system_first(path).split(":")[0])
+
+    assert first_directory(12) == "/opt/old"
+    assert first_directory(11) == first_directory(14) != "/opt/old"
+    with pytest.raises(Fatal, match="handed out with gcc 99"):
+        first_directory(99)
 
 
 def test_a_handout_of_the_last_release_needs_its_own_grader(scratch):

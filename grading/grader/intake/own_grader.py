@@ -93,14 +93,20 @@ class OwnGrader:
         in PATH. These graders move /usr to the front of PATH, so it begins there."""
         if not Path(self.root, os.path.relpath(gcc.__file__, TOP)).exists():
             return "/usr/bin" if gcc.directories_of("gcc") else ""  # it shows only /usr
-        wanted = self.gcc_version()
-        if wanted in (0, compiler.version_of("gcc")):
+        wanted, first = self.gcc_version(), compiler.version_of("gcc")
+        if wanted in (0, first):
             return ""
         ours = os.path.dirname(compiler.ensure())
         for directory in *compiler.without_ccache(search_path), ours:
-            if compiler.version_of(f"{directory}/gcc") == wanted:
+            is_hidden = directory.startswith("/tmp/")  # a sandbox has its own
+            if not is_hidden and compiler.version_of(f"{directory}/gcc") == wanted:
                 is_in_usr = directory.startswith("/usr/")
                 return directory if is_in_usr else f"/usr/..{directory}"
+        if first < wanted:  # it could reject correct code
+            raise Fatal(
+                f"this lab was handed out with gcc {wanted}: put that gcc into your "
+                f"PATH, outside of /tmp\nif you cannot, {self.remedy}"
+            )
         return ""
 
     def run(self, words: Sequence[str], cwd: Path, shows_output: bool = False) -> int:
