@@ -78,8 +78,8 @@ class Cell:
         return was_ours and self.is_as_before and not self.is_ours
 
     def forget_last_export(self) -> None:
-        """Undoes a row that was not imported. What it could replace still may be,
-        and the answer that it followed holds again."""
+        """Undoes a row that was not imported. The cell's earlier value stays
+        replaceable, and the instructor's answer about it holds again."""
         record = self.record
         record.listed = record.rows.pop()
         record.replaceable, record.file = record.listed[0], 0
